@@ -1,40 +1,14 @@
-/**
- * The driver of `baton client-agent`. It gathers the evidence that `decideReset` needs, as cheaply
- * as it can, and carries out the verdicts.
- *
- * While this host has a socket to a nameservice, the agent asks one of its NameNodes each second, in
- * turn. Only if a socket's NameNode does not answer, it holds an inquiry instead, and asks them all.
- * While an inquiry waits for a busy NameNode, the others are again asked in turn.
- */
-import type { ServiceState } from '@baton/hadoop'
-import { formatAddress, isSilence, NetworkError, within } from '@baton/runtime'
+/** The driver of `baton client-agent` for one network namespace, with all of its nameservices. */
 import type { Address, Cancel } from '@baton/runtime'
-import {
-  decideReset,
-  REASONS_TO_KEEP,
-  showsTwoActive,
-  type Evidence,
-} from './core/reset-decision.ts'
-import type { ListedSocket } from './node/socket-table.ts'
+import { NOT_WATCHED } from './core/watch-span.ts'
+import { NameserviceWatch, type Nameservice } from './nameservice-watch.ts'
+import type { ListedSocket, SocketTable } from './node/socket-table.ts'
 import { SparedSockets, type HostView } from './spared-sockets.ts'
 import { WatchedNameNode, type Surroundings } from './watched-name-node.ts'
 
 /** A new client is found by two listings and one `SILENCE_MS`, which must fit into a second. */
-const LISTING_INTERVAL_MS = 250
-/** A host is silent if it neither accepts nor refuses a connection within this time. */
-const SILENCE_MS = 300
-const REQUEST_INTERVAL_MS = 1_000
-/** How long an inquiry waits for a NameNode whose last answer was not "active". */
-const ANSWER_MS = 1_000
-/** After a longer time without a socket, or a stall, the roles may have changed unseen. */
-const GAP_MS_MAX = 5_000
-const LOOKUP_INTERVAL_MS = 60_000
-
-/** The answers of one inquiry. `atMs` is the earliest time at which an answer can have arrived. */
-type Answers = Map<WatchedNameNode, { readonly state: ServiceState; readonly atMs: number }>
-
-type AboutSuccessor = Pick<Evidence, 'isInSafeMode' | 'isRouter'>
-const NOT_ASKED: AboutSuccessor = { isInSafeMode: undefined, isRouter: undefined }
+export const LISTING_INTERVAL_MS = 250
+export const LOOKUP_INTERVAL_MS = 60_000
 
 export interface AgentOptions extends Surroundings, HostView {
   /** The RPC address of each NameNode, by nameservice and NameNode id. */
@@ -42,226 +16,67 @@ export interface AgentOptions extends Surroundings, HostView {
   readonly isDryRun: boolean
 }
 
-/** What the watches of all nameservices share. */
-interface Shared extends AgentOptions {
-  readonly list: () => readonly ListedSocket[]
-  readonly spared: SparedSockets
-}
-
-/** Starts the agent, and returns a function that stops it. */
+/** Starts the agent for its own network namespace, and returns a function that stops it. */
 export async function startClientAgent(options: AgentOptions): Promise<Cancel> {
-  const { runtime, sockets, nameservices } = options
-  const addresses = [...nameservices.values()].flatMap(each => [...each.values()])
-  const ports = [...new Set(addresses.map(({ port }) => port))]
-  const list = (): readonly ListedSocket[] => sockets.connectedTo(ports).filter(s => !s.isOwn)
-  const groups = [...nameservices].map(([id, all]) => ({
-    id,
-    members: [...all].map(([name, at]) => new WatchedNameNode(name, at, options)),
-  }))
-  const nameNodes = groups.flatMap(({ members }) => members)
-  const shared = { ...options, list, spared: new SparedSockets(options, runtime.clock, nameNodes) }
-  const watches = groups.map(({ id, members }) => new NameserviceWatch(id, members, shared))
-  const resolve = (): Promise<unknown> => Promise.all(nameNodes.map(each => each.resolve()))
-  await resolve()
+  const { clock } = options.runtime
+  const watch = new NamespaceWatch(unwatchedNameservices(options), options)
+  await watch.resolve()
   const cancels = [
-    runtime.clock.every(LOOKUP_INTERVAL_MS, () => void resolve()),
-    runtime.clock.every(LISTING_INTERVAL_MS, () => {
-      // The time is taken first, so that a stall makes the listing seem older, never newer.
-      const listedMs = runtime.clock.now()
-      const listed = list()
-      for (const watch of watches) watch.onListing(listed, listedMs)
-    }),
+    clock.every(LOOKUP_INTERVAL_MS, () => void watch.resolve()),
+    clock.every(LISTING_INTERVAL_MS, () => void watch.poll()),
   ]
   return () => {
     for (const cancel of cancels) cancel()
   }
 }
 
-class NameserviceWatch {
-  readonly nameNodes: readonly WatchedNameNode[]
-  readonly #id: string
-  readonly #options: Shared
-  /** The cookies of the sockets that were connecting at the previous listing. */
-  #connecting: ReadonlySet<bigint> = new Set()
-  #lastListingMs = -Infinity
-  /**
-   * The time of the listing before the last. The agent has read all that had arrived by then, so an
-   * answer that has waited in its socket during a stall does not pass for a new one.
-   */
-  #readUpToMs = -Infinity
-  /** The first and the last of the listings that have found a socket without a gap. */
-  readonly #watched = { sinceMs: -Infinity, untilMs: -Infinity }
-  #twoActiveMs = -Infinity
-  #nextRequestMs = -Infinity
-  /** Infinite while an inquiry runs. */
-  #nextInquiryMs = -Infinity
-  /** The lines of the previous inquiry. A line is logged only once while it stays true. */
-  #logged: ReadonlySet<string> = new Set()
+export function unwatchedNameservices(
+  options: Surroundings & Pick<AgentOptions, 'nameservices'>,
+): readonly Nameservice[] {
+  return [...options.nameservices].map(([id, all]) => ({
+    id,
+    nameNodes: [...all].map(([name, at]) => new WatchedNameNode(name, at, options)),
+    span: NOT_WATCHED,
+    suspected: [],
+  }))
+}
 
-  constructor(id: string, nameNodes: readonly WatchedNameNode[], options: Shared) {
-    this.nameNodes = nameNodes
-    this.#id = id
+/** Lists the sockets of other processes to the ports of these NameNodes. */
+export function listClients(
+  sockets: SocketTable,
+  nameNodes: readonly WatchedNameNode[],
+): readonly ListedSocket[] {
+  const ports = [...new Set(nameNodes.map(({ address }) => address.port))]
+  return sockets.connectedTo(ports).filter(({ isOwn }) => !isOwn)
+}
+
+export class NamespaceWatch {
+  readonly #options: AgentOptions
+  readonly #nameNodes: readonly WatchedNameNode[]
+  readonly #watches: readonly NameserviceWatch[]
+
+  constructor(nameservices: readonly Nameservice[], options: AgentOptions) {
+    const nameNodes = nameservices.flatMap(each => each.nameNodes)
+    const shared = {
+      ...options,
+      list: () => listClients(options.sockets, nameNodes),
+      spared: new SparedSockets(options, options.runtime.clock, nameNodes),
+    }
     this.#options = options
+    this.#nameNodes = nameNodes
+    this.#watches = nameservices.map(each => new NameserviceWatch(each, shared))
   }
 
-  onListing(all: readonly ListedSocket[], listedMs: number): void {
-    this.#readUpToMs = this.#lastListingMs
-    this.#lastListingMs = listedMs
-    const listed = all.filter(socket => this.nameNodes.some(each => each.isPeerOf(socket)))
-    const connecting = listed.filter(({ isConnecting }) => isConnecting)
-    const stuck = connecting.filter(({ cookie }) => this.#connecting.has(cookie))
-    this.#connecting = new Set(connecting.map(({ cookie }) => cookie))
-    if (listed.length === 0) return
-    if (listedMs - this.#watched.untilMs > GAP_MS_MAX) this.#watched.sinceMs = listedMs
-    this.#watched.untilMs = listedMs
-    const periods = this.nameNodes.flatMap(({ activePeriod }) => activePeriod ?? [])
-    if (showsTwoActive(periods, this.#watched.sinceMs)) this.#twoActiveMs = listedMs
-    const suspects = this.nameNodes.filter(each =>
-      (each.isOverdue ? listed : stuck).some(socket => each.isPeerOf(socket)),
-    )
-    if (suspects.length > 0 && listedMs >= this.#nextInquiryMs) {
-      this.#nextRequestMs = listedMs + REQUEST_INTERVAL_MS
-      void this.#inquire(suspects, listed, listedMs)
-    } else if (listedMs >= this.#nextRequestMs) {
-      this.#nextRequestMs = listedMs + REQUEST_INTERVAL_MS
-      if (suspects.length === 0) this.#logged = new Set()
-      void this.#askNext()
-    }
+  async resolve(): Promise<void> {
+    await Promise.all(this.#nameNodes.map(each => each.resolve()))
   }
 
-  async #askNext(): Promise<void> {
-    const idle = this.nameNodes.filter(({ isAsking }) => !isAsking)
-    const [next] = idle.sort((a, b) => a.lastRequestMs - b.lastRequestMs || 0)
-    // A running inquiry may be waiting for the very NameNode that this one has replaced.
-    if ((await next?.askState()) === 'active') this.#nextInquiryMs = -Infinity
-  }
-
-  async #inquire(
-    suspects: readonly WatchedNameNode[],
-    all: readonly ListedSocket[],
-    listedMs: number,
-  ): Promise<void> {
-    const { spared, list } = this.#options
-    this.#nextInquiryMs = Infinity
-    const listed = all.filter(socket => suspects.some(each => each.isPeerOf(socket)))
-    spared.identifyListeners(listed)
-    const answers = await this.#askAll(suspects)
-    // Only a successor justifies the further requests. Without one, a thousand new connections each
-    // second would overflow the backlog of an active NameNode that merely pauses.
-    const successor = this.nameNodes.find(each => answers.get(each)?.state === 'active')
-    const mayReset = successor !== undefined && suspects.some(each => !answers.has(each))
-    const about = mayReset ? await this.#askSuccessor(successor, answers) : NOT_ASKED
-    const candidates = mayReset ? listed : []
-    const [silentAddresses, routerCookies] = await Promise.all([
-      this.#findSilent(candidates),
-      spared.findRouters(candidates),
-    ])
-    const answer = successor && answers.get(successor)
-    const answeredMs = answer?.state === 'active' ? answer.atMs : -Infinity
-    const nameNodes = this.nameNodes.map(each => ({
-      id: each.id,
-      listed: listed.filter(socket => each.isPeerOf(socket)),
-      state: answers.get(each)?.state,
-      activePeriod: each.activePeriod,
-      inactiveMs: each.inactiveMs,
-      isOverdue: each.isOverdue,
-    }))
-    const hasReset = this.#carryOut({
-      ...about,
-      answeredMs,
-      nameNodes,
-      silentAddresses,
-      routerCookies,
-      daemonUids: spared.daemonUids(),
-      current: list(),
-      watchedSinceMs: this.#watched.sinceMs,
-      twoActiveMs: this.#twoActiveMs,
-    })
-    // After a reset, the next socket to the silent host is a new client's, which should not wait.
-    this.#nextInquiryMs = listedMs + (hasReset ? 0 : REQUEST_INTERVAL_MS)
-  }
-
-  /**
-   * Asks all NameNodes, and waits for those that are likely to answer. A successor may be busy, so it
-   * gets the whole time of a call. A later answer of the others is still added to the result.
-   */
-  async #askAll(suspects: readonly WatchedNameNode[]): Promise<Answers> {
-    const { clock } = this.#options.runtime
-    const answers: Answers = new Map()
-    const awaited = this.nameNodes.flatMap(each => {
-      const isAwaited = !suspects.includes(each) && !each.isOverdue
-      const asked = this.#askState(each, answers)
-      if (!isAwaited) return []
-      return each.activePeriod === undefined ? within(clock, ANSWER_MS, asked) : asked
-    })
-    await Promise.all(awaited)
-    return answers
-  }
-
-  async #askState(nameNode: WatchedNameNode, answers: Answers): Promise<void> {
-    const askedMs = this.#options.runtime.clock.now()
-    const state = await nameNode.askState()
-    if (state === undefined) answers.delete(nameNode)
-    else answers.set(nameNode, { state, atMs: Math.max(askedMs, this.#readUpToMs) })
-  }
-
-  /** If the answers take long, the role may move meanwhile, so the state is asked again after them. */
-  async #askSuccessor(successor: WatchedNameNode, answers: Answers): Promise<AboutSuccessor> {
-    const [isInSafeMode, isRouter] = await Promise.all([
-      successor.askSafeMode(),
-      successor.askIsRouter(),
-    ])
-    const ageMs = this.#options.runtime.clock.now() - (answers.get(successor)?.atMs ?? -Infinity)
-    if (isInSafeMode === false && ageMs > ANSWER_MS) await this.#askState(successor, answers)
-    return { isInSafeMode, isRouter }
-  }
-
-  /** Tries a new connection to the peer of each socket. The kernel of a busy NameNode accepts it. */
-  async #findSilent(sockets: readonly ListedSocket[]): Promise<ReadonlySet<string>> {
-    const peers = new Map(sockets.map(({ remote }) => [formatAddress(remote), remote]))
-    const silent = new Set<string>()
-    const tries = [...peers].map(async ([text, address]) => {
-      try {
-        const link = await this.#options.runtime.network.connect(address, { timeoutMs: SILENCE_MS })
-        link.close()
-      } catch (error) {
-        if (!(error instanceof NetworkError)) throw error
-        if (isSilence(error)) silent.add(text)
-      }
-    })
-    await Promise.all(tries)
-    return silent
-  }
-
-  /**
-   * Resets the sockets that `decideReset` selects, and returns true if it has reset any. The caller
-   * must await nothing between listing `evidence.current` and this call, or a socket could receive
-   * data meanwhile and still be reset.
-   */
-  #carryOut(evidence: Evidence<ListedSocket>): boolean {
-    const { runtime, sockets, isDryRun } = this.#options
-    const lines = new Map<string, object>()
-    let hasReset = false
-    for (const nameNode of evidence.nameNodes) {
-      for (const socket of nameNode.listed) {
-        const verdict = decideReset(socket, nameNode, evidence, runtime.clock.now())
-        const peer = `${nameNode.id} of ${this.#id} at ${formatAddress(socket.remote)}`
-        if (verdict.kind === 'keep') {
-          lines.set(`keeping the connections to ${peer}: ${REASONS_TO_KEEP[verdict.reason]}`, {})
-        } else if (isDryRun || sockets.destroy(socket)) {
-          hasReset = !isDryRun
-          const what = `the connection from ${formatAddress(socket.local)} to ${peer}`
-          const silence = verdict.isHostSilent
-            ? 'that host is silent'
-            : 'that NameNode is silent and was replaced'
-          const why = `${silence}, and ${verdict.successor} is active and not in safe mode`
-          lines.set(`${isDryRun ? 'would reset' : 'reset'} ${what}: ${why}`, { uid: socket.uid })
-        }
-      }
-    }
-    for (const [line, fields] of lines)
-      if (!this.#logged.has(line)) runtime.logger.info(fields, line)
-    this.#logged = new Set(lines.keys())
-    return hasReset
+  /** Lists the clients' sockets, starts the requests that are due, and returns the listing. */
+  poll(): readonly ListedSocket[] {
+    // The time is taken first, so that a stall makes the listing seem older, never newer.
+    const listedMs = this.#options.runtime.clock.now()
+    const listed = listClients(this.#options.sockets, this.#nameNodes)
+    for (const watch of this.#watches) watch.onListing(listed, listedMs)
+    return listed
   }
 }

@@ -1,3 +1,5 @@
+export { startForAllNamespaces } from './all-namespaces.ts'
 export { startClientAgent, type AgentOptions } from './client-agent.ts'
+export { openNamespaceSearch } from './node/network-namespaces.ts'
 export { findRouterSockets } from './node/router-processes.ts'
 export { openSocketTable, testKernel } from './node/socket-table.ts'

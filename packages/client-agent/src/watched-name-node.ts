@@ -12,6 +12,7 @@ import type { IpcClient, IpcErrorCode, ServiceState } from '@baton/hadoop'
 import { ipv6Groups, isSilence, NetworkError } from '@baton/runtime'
 import type { Address, RepeatedWarnings, Runtime } from '@baton/runtime'
 import type { ActivePeriod, ClientSocket } from './core/reset-decision.ts'
+import type { ListedSocket } from './node/socket-table.ts'
 
 /** A NameNode that has left a request unanswered for this long is worth asking the others about. */
 const OVERDUE_MS = 1_000
@@ -64,6 +65,23 @@ export class WatchedNameNode {
     this.id = id
     this.address = address
     this.#world = world
+  }
+
+  /**
+   * Returns this NameNode as another network namespace starts to watch it. The copy has the addresses
+   * and the NameNode's past answers, but nothing about its silence. If one of that namespace's
+   * `sockets` has heard from it while it was overdue here, the answer "active" may be outdated.
+   */
+  copyFor(world: Surroundings, sockets: readonly ListedSocket[]): WatchedNameNode {
+    const copy = new WatchedNameNode(this.id, this.address, world)
+    const overdueMs = world.runtime.clock.now() - this.#unansweredSinceMs - OVERDUE_MS
+    const hasSpokenSince = sockets.some(
+      socket => this.isPeerOf(socket) && socket.receivedBytes > 0 && socket.quietMs < overdueMs,
+    )
+    copy.#ips = this.#ips
+    copy.inactiveMs = this.inactiveMs
+    copy.activePeriod = hasSpokenSince ? undefined : this.activePeriod
+    return copy
   }
 
   get isOverdue(): boolean {
@@ -165,4 +183,10 @@ export class WatchedNameNode {
   #warn(message: string, { message: cause }: Error): void {
     this.#world.warnings.warn(this.address, message, { error: cause.split('\n', 1)[0] })
   }
+}
+
+/** Returns the NameNodes that have no pending request, in the order in which it is their turn. */
+export function inTurn(nameNodes: readonly WatchedNameNode[]): readonly WatchedNameNode[] {
+  const idle = nameNodes.filter(({ isAsking }) => !isAsking)
+  return idle.sort((a, b) => a.lastRequestMs - b.lastRequestMs || 0)
 }

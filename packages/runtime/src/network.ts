@@ -93,6 +93,11 @@ export interface ConnectOptions extends SocketOptions {
   readonly serverName?: string | undefined
   /** Is called when the peer's kernel has taken the connection. A TLS handshake may still follow. */
   readonly onReached?: (() => void) | undefined
+  /**
+   * Creates the TCP socket, for example in another network namespace, and returns its descriptor. Of
+   * a host's addresses of one IP version, only the first is then tried. It may throw a `NetworkError`.
+   */
+  readonly createSocket?: ((ipVersion: number) => number) | undefined
   readonly signal?: AbortSignal
 }
 

@@ -11,6 +11,7 @@ export function clientAgentCommand(): BatonCommand {
         (name, earlier: readonly string[] = []) => [...earlier, name],
       ),
     )
+    .option('--all-network-namespaces', 'also cover the containers and pods of this host')
     .option('--dry-run', 'only log which connections would be reset')
     .examples(
       ['systemctl enable --now baton-client-agent', 'the usual way to run it'],
@@ -19,7 +20,8 @@ export function clientAgentCommand(): BatonCommand {
     .notes(`
 After a failover, the agent resets this host's connections to the old NameNode if that one is silent. The
 agent needs the configuration of a client, CAP_NET_ADMIN, and a kernel with CONFIG_INET_DIAG_DESTROY.
-SIGTERM and SIGINT stop it. See "The client agent" in deploy/clients.md.
+With --all-network-namespaces it also needs CAP_SYS_ADMIN and CAP_SYS_PTRACE, even for a dry run, and must
+see the host's processes. SIGTERM and SIGINT stop it. See "The client agent" in deploy/clients.md.
 
 Stop a running agent before you try --dry-run, or each agent mistakes the other for a client.`)
     .exitCodes(`

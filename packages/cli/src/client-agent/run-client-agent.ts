@@ -1,11 +1,13 @@
 /** `baton client-agent`: reads the configuration, tests the kernel, and runs until it is stopped. */
 import { IpcClient } from '@baton/hadoop'
-import { RepeatedWarnings } from '@baton/runtime'
+import { RepeatedWarnings, type Cancel, type Runtime } from '@baton/runtime'
 import { createLogger } from '@baton/runtime/node'
 import { LOG_LEVEL } from '@baton/diagnosis/settings'
 import {
   findRouterSockets,
+  openNamespaceSearch,
   startClientAgent,
+  startForAllNamespaces,
   openSocketTable,
   testKernel,
 } from '@baton/client-agent'
@@ -19,6 +21,7 @@ import { prepareClientAgent } from '../shared/daemons/prepare-client-agent.ts'
 
 interface Options {
   readonly ns?: readonly string[]
+  readonly allNetworkNamespaces?: true
   readonly dryRun?: true
 }
 
@@ -32,7 +35,9 @@ export async function runClientAgent(given: Invocation<Options>): Promise<number
   const prepared = await prepareClientAgent(io, { conf, runtime, only: options.ns })
   const { kerberos, nameservices, daemonPorts } = prepared
   const who = { user: userName(io), ...(kerberos && { logIn: kerberos.logIn }) }
-  const client = new IpcClient(runtime, { ...who, callerContext: 'baton-client-agent' })
+  const createClient = (own: Pick<Runtime, 'network' | 'logger'>): IpcClient =>
+    new IpcClient({ ...runtime, ...own }, { ...who, callerContext: 'baton-client-agent' })
+  const client = createClient(runtime)
   const warnings = new RepeatedWarnings(runtime.clock, logger)
   try {
     // This must follow the login, which can configure koffi only while it has loaded no library.
@@ -42,10 +47,19 @@ export async function runClientAgent(given: Invocation<Options>): Promise<number
       logger.warn({}, `without --dry-run, the agent would not start: ${error.message}`)
     })
     const settings = { nameservices, daemonPorts, isDryRun, findRouterSockets }
-    const stop = await startClientAgent({ ...settings, runtime, client, warnings, sockets })
+    const agent = { ...settings, runtime, client, warnings }
+    let stop: Cancel
+    let watched = 'this host'
+    if (options.allNetworkNamespaces === true) {
+      const findNamespaces = await openNamespaceSearch(runtime, warnings)
+      stop = await startForAllNamespaces({ ...agent, findNamespaces, createClient })
+      watched = `all network namespaces (now ${findNamespaces().length})`
+    } else {
+      stop = await startClientAgent({ ...agent, sockets })
+    }
     const stopped = untilSignal(io, INTERRUPTS)
     const names = [...nameservices.keys()].join(', ')
-    logger.info({ isDryRun }, `watching the connections of this host to the NameNodes of ${names}`)
+    logger.info({ isDryRun }, `watching the connections of ${watched} to the NameNodes of ${names}`)
     io.reportReady()
     logger.info({ signal: await stopped }, 'stopping')
     stop()

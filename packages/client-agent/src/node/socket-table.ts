@@ -1,5 +1,5 @@
 /**
- * Lists and destroys the TCP sockets of this network namespace, through Linux's `sock_diag` netlink
+ * Lists and destroys the TCP sockets of one network namespace, through Linux's `sock_diag` netlink
  * interface (`linux/inet_diag.h`). `ss -K` uses the same interface, but selects sockets by their
  * ports, which a new socket can have too. Here the kernel compares the socket's cookie.
  *
@@ -8,9 +8,10 @@
 import { readdirSync, readlinkSync } from 'node:fs'
 import { constants } from 'node:os'
 import { getSystemErrorName } from 'node:util'
-import { messageOf, type Address, type Network } from '@baton/runtime'
+import type { Address, Network } from '@baton/runtime'
 import { CommandFailure } from '@baton/runtime/command-errors'
 import type { ClientSocket } from '../core/reset-decision.ts'
+import { loadSystemCalls, type SystemCalls } from './system-calls.ts'
 
 export interface ListedSocket extends ClientSocket {
   /** The start of the kernel's `inet_diag_msg`, which has the family and the `inet_diag_sockid`. */
@@ -20,6 +21,10 @@ export interface ListedSocket extends ClientSocket {
   readonly inode: number
   /** The control group in which the socket was created. Linux tells it since 5.8. */
   readonly cgroupId: bigint | undefined
+  /** True while the kernel repeats data that the peer has not acknowledged. */
+  readonly isRetransmitting: boolean
+  /** The time since the socket has last received data. */
+  readonly quietMs: number
 }
 
 export type Listener = Pick<ClientSocket, 'cookie' | 'local' | 'uid'>
@@ -45,12 +50,16 @@ const FILTER = { attribute: 1, jump: 1, sourceMatches: 7, destinationMatches: 8 
 const INET_DIAG_INFO = 2
 const INET_DIAG_CGROUP_ID = 21
 const HEADER_BYTES = 16
-const RESPONSE_BYTES_MAX = 32 * 1024
+/** All tables share this buffer, because each exchange is synchronous. */
+const RESPONSE = Buffer.alloc(32 * 1024)
 /** Offsets in `inet_diag_msg`. Its `inet_diag_sockid` reaches from `id` to `idEnd`. */
 const AT = { state: 1, id: 4, ips: 8, cookie: 44, idEnd: 52, uid: 64, inode: 68, attributes: 72 }
 /** The offsets of `tcpi_bytes_received` and `tcpi_segs_in` in `tcp_info`, since Linux 4.2. */
 const BYTES_IN_AT = 128
 const SEGMENTS_IN_AT = 140
+/** The offsets of `tcpi_retransmits` and `tcpi_last_data_recv`. */
+const RETRANSMITS_AT = 2
+const QUIET_MS_AT = 52
 
 const REMEDIES: Readonly<Record<string, string>> = {
   EPERM: 'The agent needs the capability CAP_NET_ADMIN, which baton-client-agent.service grants',
@@ -64,7 +73,30 @@ type Exchange = (request: Buffer, read: (message: Buffer) => void) => number
 
 /** Opens the table for the rest of the process. It and its methods throw `CommandFailure`. */
 export async function openSocketTable(): Promise<SocketTable> {
-  const exchange = await openNetlink()
+  const calls = await loadSystemCalls()
+  return socketTableOn(calls, openNetlink(calls), ownSocketTest)
+}
+
+/** Returns a test whether this process has the socket with an inode, as of now. */
+export function ownSocketTest(): (inode: number) => boolean {
+  let ownFiles: ReadonlySet<string> | undefined
+  return inode => (ownFiles ??= openFiles('self')).has(`socket:[${inode}]`)
+}
+
+/** Returns the descriptor of a netlink socket, which belongs to the thread's current namespace. */
+export function openNetlink(calls: SystemCalls): number {
+  const descriptor = calls.socket(NETLINK.family, NETLINK.type, NETLINK.protocol)
+  if (descriptor < 0) throw failure('list', calls.errno())
+  return descriptor
+}
+
+/** Returns the table behind a descriptor of `openNetlink`. Each listing calls `newOwnTest` once. */
+export function socketTableOn(
+  calls: SystemCalls,
+  descriptor: number,
+  newOwnTest: typeof ownSocketTest,
+): SocketTable {
+  const exchange = exchangeOn(calls, descriptor)
   const list = (request: Buffer, read: (message: Buffer) => void): void => {
     const errno = exchange(request, read)
     if (errno !== 0) throw failure('list', errno)
@@ -74,16 +106,14 @@ export async function openSocketTable(): Promise<SocketTable> {
   return {
     connectedTo(ports) {
       const found = new Map<bigint, ListedSocket>()
-      let ownFiles: ReadonlySet<string> | undefined
-      const owns = (inode: number): boolean =>
-        (ownFiles ??= openFiles('self')).has(`socket:[${inode}]`)
+      const owns = newOwnTest()
       const states = (1 << STATE.established) | (1 << STATE.synSent)
       list(listRequest(states, FILTER.destinationMatches, ports), message => {
         const cookie = message.readBigUInt64LE(AT.cookie)
         const { identity, local, remote, uid, isOwn, inode, cgroupId } =
           known.get(cookie) ?? parse(message, owns)
         const isConnecting = message[AT.state] === STATE.synSent
-        const { receivedCount, receivedBytes } = parseReceived(message)
+        const { receivedCount, receivedBytes, isRetransmitting, quietMs } = parseTraffic(message)
         found.set(cookie, {
           cookie,
           identity,
@@ -96,6 +126,8 @@ export async function openSocketTable(): Promise<SocketTable> {
           isConnecting,
           receivedCount,
           receivedBytes,
+          isRetransmitting,
+          quietMs,
         })
       })
       known = found
@@ -127,26 +159,15 @@ function failure(action: 'list' | 'destroy', errno: number): CommandFailure {
   return new CommandFailure(`the kernel refuses to ${action} sockets (${name}). ${remedy}`)
 }
 
-async function openNetlink(): Promise<Exchange> {
-  if (process.platform !== 'linux') throw new CommandFailure('the agent runs only on Linux')
-  const { default: ffi } = await import('koffi').catch((cause: unknown) => {
-    throw new CommandFailure(`the native module koffi does not load: ${messageOf(cause)}`)
-  })
-  const libc = ffi.load(null)
-  const socket = libc.func('int socket(int, int, int)')
-  const send = libc.func('long send(int, void *, size_t, int)')
-  const receive = libc.func('long recv(int, void *, size_t, int)')
-  const descriptor = socket(NETLINK.family, NETLINK.type, NETLINK.protocol) as number
-  if (descriptor < 0) throw failure('list', ffi.errno())
-  const buffer = Buffer.alloc(RESPONSE_BYTES_MAX)
+function exchangeOn({ send, receive, errno }: SystemCalls, descriptor: number): Exchange {
   return (request, read) => {
-    if (send(descriptor, request, request.length, 0) < 0) return ffi.errno()
+    if (send(descriptor, request, request.length, 0) < 0) return errno()
     for (;;) {
-      const length = Number(receive(descriptor, buffer, buffer.length, MSG_DONTWAIT))
-      if (length < 0) return ffi.errno()
-      for (let at = 0; at < length; at += aligned(buffer.readUInt32LE(at))) {
-        const type = buffer.readUInt16LE(at + 4)
-        const body = buffer.subarray(at + HEADER_BYTES, at + buffer.readUInt32LE(at))
+      const length = Number(receive(descriptor, RESPONSE, RESPONSE.length, MSG_DONTWAIT))
+      if (length < 0) return errno()
+      for (let at = 0; at < length; at += aligned(RESPONSE.readUInt32LE(at))) {
+        const type = RESPONSE.readUInt16LE(at + 4)
+        const body = RESPONSE.subarray(at + HEADER_BYTES, at + RESPONSE.readUInt32LE(at))
         if (type === TYPE.done || type === TYPE.error) return Math.abs(body.readInt32LE(0))
         read(body)
       }
@@ -193,7 +214,7 @@ function listRequest(states: number, comparison: number, ports: readonly number[
 function parse(
   message: Buffer,
   owns: (inode: number) => boolean,
-): Omit<ListedSocket, 'cookie' | 'isConnecting' | keyof Received> {
+): Omit<ListedSocket, 'cookie' | 'isConnecting' | keyof Traffic> {
   const inode = message.readUInt32LE(AT.inode)
   const cgroupAt = findAttribute(message, INET_DIAG_CGROUP_ID)
   return {
@@ -217,7 +238,10 @@ function parseEnd(message: Buffer, end: 0 | 1): Address {
   return { host: host.startsWith('0:0:0:0:0:ffff:') ? bytes.subarray(12).join('.') : host, port }
 }
 
-type Received = Pick<ClientSocket, 'receivedCount' | 'receivedBytes'>
+type Traffic = Pick<
+  ListedSocket,
+  'receivedCount' | 'receivedBytes' | 'isRetransmitting' | 'quietMs'
+>
 
 /** Returns the offset of an attribute, which has its length and type in four bytes before its value. */
 function findAttribute(message: Buffer, type: number): number | undefined {
@@ -226,12 +250,14 @@ function findAttribute(message: Buffer, type: number): number | undefined {
   return undefined
 }
 
-function parseReceived(message: Buffer): Received {
+function parseTraffic(message: Buffer): Traffic {
   const at = findAttribute(message, INET_DIAG_INFO)
   if (at !== undefined && message.readUInt16LE(at) > 4 + SEGMENTS_IN_AT) {
     return {
       receivedCount: message.readUInt32LE(at + 4 + SEGMENTS_IN_AT),
       receivedBytes: Number(message.readBigUInt64LE(at + 4 + BYTES_IN_AT)),
+      isRetransmitting: message.readUInt8(at + 4 + RETRANSMITS_AT) > 0,
+      quietMs: message.readUInt32LE(at + 4 + QUIET_MS_AT),
     }
   }
   throw new CommandFailure(`the kernel does not count the packets of a socket. ${OTHER_REMEDY}`)

@@ -1,4 +1,4 @@
-import { connect, isIP, type ServerOpts, type Socket } from 'node:net'
+import { connect, isIP, Socket, type ServerOpts } from 'node:net'
 import { networkInterfaces } from 'node:os'
 import { formatAddress, type Address } from '../address.ts'
 import { HostNames } from '../host-names.ts'
@@ -227,6 +227,10 @@ function open(all: readonly string[], address: Address, options: ConnectOptions)
   const { timeoutMs, localAddress = '' } = options
   const ips = all.map(ip => ({ address: ip, family: isIP(ip) }))
   const [first] = ips
+  if (options.createSocket !== undefined && first !== undefined) {
+    const settings = { ...socketSettings(options), fd: options.createSocket(first.family) }
+    return new Socket(settings).connect({ host: first.address, port: address.port })
+  }
   return connect({
     ...socketSettings(options),
     ...(isIP(localAddress) === first?.family && { localAddress }),

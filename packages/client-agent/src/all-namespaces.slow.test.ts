@@ -1,0 +1,235 @@
+import { ClientProtocol, implement, IpcClient, IpcServer } from '@baton/hadoop'
+import { RepeatedWarnings } from '@baton/runtime'
+import { Simulation } from '@baton/simulation'
+import { describe, expect, test } from 'vitest'
+import { startForAllNamespaces } from './all-namespaces.ts'
+
+const PORT = 8020
+
+/**
+ * The agent on the host `node`, with scripted NameNodes. Each pod is a simulated host, so it has its
+ * own view of the network, and a scripted table of sockets.
+ */
+async function world(names, states = { nn1: 'active', nn2: 'standby' }) {
+  const sim = new Simulation({ seed: 1 })
+  const lines = []
+  sim.onLog = ({ message }) => void lines.push(message)
+  const counts = { requests: 0, listings: 0 }
+  const nodes = {}
+  for (const [id, state] of Object.entries(states)) {
+    const node = (nodes[id] = { state, isInSafeMode: false })
+    const answer = (method, value) => implement(method, () => (counts.requests++, value()))
+    node.process = sim.host(id).spawn('namenode', async runtime => {
+      const server = new IpcServer(runtime, { address: { host: '0.0.0.0', port: PORT } })
+      server.register(ClientProtocol.name, {
+        getHAServiceState: answer(ClientProtocol.getHAServiceState, () => node.state),
+        setSafeMode: answer(ClientProtocol.setSafeMode, () => ({ result: node.isInSafeMode })),
+      })
+      await server.listen()
+    })
+  }
+  const pods = {}
+  let cookie = 0n
+  const startPod = async name => {
+    const pod = { open: new Set(), listeners: [], isRunning: true, heldCount: 0, dialCount: 0 }
+    pod.connect = (id, more = {}) => {
+      const ends = {
+        local: { host: name, port: 5000 },
+        remote: { host: sim.host(id).ip, port: PORT },
+      }
+      const traffic = { receivedCount: 1, receivedBytes: 0, quietMs: 0 }
+      const socket = { cookie: ++cookie, ...ends, uid: 1000, ...traffic, ...more }
+      pod.open.add(socket)
+      return socket
+    }
+    sim.host(name).spawn('pod', async runtime => void (pod.network = runtime.network))
+    await sim.runUntil(() => pod.network !== undefined)
+    return (pods[name] = pod)
+  }
+  const enter = pod => {
+    if (!pod.isRunning) return undefined
+    pod.heldCount++
+    return {
+      sockets: {
+        connectedTo: () => (counts.listings++, [...pod.open].map(socket => ({ ...socket }))),
+        listeningOn: () => pod.listeners,
+        destroy: listed => pod.open.delete([...pod.open].find(s => s.cookie === listed.cookie)),
+      },
+      network: {
+        connect: (address, options) => (pod.dialCount++, pod.network.connect(address, options)),
+        resolve: host => pod.network.resolve(host),
+      },
+      isInUse: () => pod.isRunning,
+      leave: () => pod.heldCount--,
+    }
+  }
+  for (const name of names) (await startPod(name)).connect('nn1')
+  sim.host('node').spawn('agent', async runtime => {
+    const createClient = own => new IpcClient({ ...runtime, ...own }, { user: 'agent' })
+    const addresses = new Map(Object.keys(states).map(host => [host, { host, port: PORT }]))
+    await startForAllNamespaces({
+      runtime,
+      client: createClient(runtime),
+      createClient,
+      warnings: new RepeatedWarnings(runtime.clock, runtime.logger),
+      nameservices: new Map([['c', addresses]]),
+      daemonPorts: [PORT],
+      findRouterSockets: async () => new Set(),
+      findNamespaces: () =>
+        Object.entries(pods)
+          .filter(([, pod]) => pod.isRunning)
+          .map(([id, pod]) => ({ id, enter: () => enter(pod) })),
+      isDryRun: false,
+    })
+  })
+  await sim.runFor(5_000)
+  const connected = () => Object.keys(pods).filter(name => pods[name].open.size > 0)
+  const sum = field => Object.values(pods).reduce((total, pod) => total + pod[field], 0)
+  const takeOver = async () => {
+    const before = connected()
+    await sim.runFor(11_000)
+    expect(connected()).toEqual(before)
+    nodes.nn2.state = 'active'
+  }
+  return { sim, lines, counts, nodes, pods, startPod, connected, sum, takeOver }
+}
+
+const MANY = Array.from({ length: 110 }, (_, at) => `pod${at}`)
+
+describe('after the host of the active NameNode is lost', () => {
+  test.each([
+    { nn1: 'active', nn2: 'standby' },
+    { nn1: 'active', nn2: 'standby', nn3: 'standby', nn4: 'observer' },
+  ])('110 pods are free within 1.75 s of the takeover: %j', async states => {
+    const { sim, pods, connected, sum, takeOver } = await world(MANY, states)
+    const toSuccessor = pods.pod7.connect('nn2')
+    sim.network.isolate('nn1')
+    await takeOver()
+    await sim.runFor(1_750)
+    expect([connected(), [...pods.pod7.open]]).toEqual([['pod7'], [toSuccessor]])
+    await sim.runFor(6_000)
+    expect(sum('heldCount')).toBe(0)
+  })
+
+  test('a later pod, and a later connection of an old one, lose under 3 s', async () => {
+    const { sim, pods, startPod, connected, takeOver } = await world(MANY)
+    sim.network.isolate('nn1')
+    await takeOver()
+    await sim.runFor(100_000)
+    const late = await startPod('late')
+    sim.network.cut('late', 'nn1')
+    for (const pod of [late, pods.pod0, pods.pod109])
+      pod.connect('nn1', { isConnecting: true, receivedCount: 0 })
+    await sim.runFor(3_000)
+    expect(connected()).toEqual([])
+  })
+
+  test("a daemon's user is spared in the daemon's pod, and only there", async () => {
+    const { sim, pods, connected, takeOver } = await world(['daemon', 'app'])
+    pods.daemon.listeners = [{ cookie: 0n, uid: 1000, local: { host: '0.0.0.0', port: 8485 } }]
+    sim.network.isolate('nn1')
+    await takeOver()
+    await sim.runFor(30_000)
+    expect(connected()).toEqual(['daemon'])
+  })
+
+  test('no pod is reset while the successor is in safe mode, and an ended pod is released', async () => {
+    const { sim, nodes, pods, connected, takeOver } = await world(['a', 'b'])
+    nodes.nn2.isInSafeMode = true
+    sim.network.isolate('nn1')
+    await takeOver()
+    await sim.runFor(30_000)
+    expect([connected(), pods.a.heldCount]).toEqual([['a', 'b'], 1])
+    pods.a.isRunning = false
+    await sim.runFor(500)
+    expect([pods.a.heldCount, pods.b.heldCount]).toEqual([0, 1])
+  })
+})
+
+describe('after the active NameNode is frozen', () => {
+  test('the pods are free within 3 s of the takeover', async () => {
+    const { sim, lines, nodes, connected, takeOver } = await world(['a', 'b'])
+    nodes.nn1.process.pause()
+    await takeOver()
+    await sim.runFor(3_000)
+    expect(connected()).toEqual([])
+    expect(lines.at(-1)).toContain('that NameNode is silent and was replaced')
+  })
+
+  test('no pod is reset if the other NameNode was active beside it', async () => {
+    const { sim, nodes, connected } = await world(['a'], { nn1: 'active', nn2: 'active' })
+    nodes.nn1.process.pause()
+    await sim.runFor(60_000)
+    expect(connected()).toEqual(['a'])
+  })
+})
+
+describe("one namespace's view decides nothing for another:", () => {
+  test('a pod that is cut off from a standby is reset, and its neighbors are not', async () => {
+    const { sim, pods, connected } = await world(MANY, { nn1: 'standby', nn2: 'active' })
+    sim.network.cut('pod50', 'nn1')
+    for (const pod of [pods.pod50, pods.pod51]) [...pod.open][0].isRetransmitting = true
+    await sim.runFor(32_000)
+    expect(connected()).toEqual(MANY.filter(name => name !== 'pod50'))
+  })
+
+  test('a pod that does not reach the successor keeps its connection', async () => {
+    const { sim, connected, takeOver } = await world(['blind', 'app'])
+    sim.network.cut('blind', 'nn2')
+    sim.network.isolate('nn1')
+    await takeOver()
+    await sim.runFor(30_000)
+    expect(connected()).toEqual(['blind'])
+  })
+
+  test('a pod that reaches the old NameNode keeps its connection, although the agent does not', async () => {
+    const { sim, nodes, connected, takeOver } = await world(['app'])
+    sim.network.cut('node', 'nn1')
+    await takeOver()
+    await sim.runFor(30_000)
+    expect(connected()).toEqual(['app'])
+    nodes.nn1.state = 'standby'
+    await sim.runFor(30_000)
+    expect(connected()).toEqual(['app'])
+  })
+
+  test('a pod that has heard from a busy NameNode lately does not rely on what the agent heard long ago', async () => {
+    const { sim, nodes, pods, connected, takeOver } = await world(['app'])
+    pods.app.open.clear()
+    sim.network.cut('node', 'nn1')
+    await takeOver()
+    await sim.runFor(60_000)
+    nodes.nn1.process.pause()
+    pods.app.connect('nn1', { receivedBytes: 100, quietMs: 2_000 })
+    await sim.runFor(30_000)
+    expect(connected()).toEqual(['app'])
+  })
+
+  test('a stuck pod is reset although the agent itself reaches no NameNode', async () => {
+    const { sim, pods, connected, takeOver } = await world(['app'])
+    sim.network.isolate('node')
+    sim.network.isolate('nn1')
+    for (const socket of pods.app.open) socket.isRetransmitting = true
+    await takeOver()
+    await sim.runFor(1_500)
+    expect(connected()).toEqual([])
+  })
+})
+
+describe('with 110 connected pods', () => {
+  test('the agent at rest sends one request and makes four listings a second, and holds nothing', async () => {
+    const { sim, counts, sum } = await world(MANY)
+    Object.assign(counts, { requests: 0, listings: 0 })
+    await sim.runFor(60_000)
+    expect(counts.requests).toBeLessThanOrEqual(60)
+    expect(counts.listings).toBeLessThanOrEqual(240)
+    expect([sum('heldCount'), sum('dialCount')]).toEqual([0, 0])
+  })
+
+  test.each(['nn1', 'nn2'])('a pause of %s causes no connection from a pod', async id => {
+    const { sim, nodes, sum } = await world(MANY)
+    nodes[id].process.pause()
+    await sim.runFor(60_000)
+    expect(sum('dialCount')).toBe(0)
+  })
+})

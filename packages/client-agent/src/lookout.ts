@@ -1,0 +1,47 @@
+/**
+ * Asks the NameNodes of one nameservice from the agent's own network namespace, once for the whole
+ * host. It tells when the other namespaces are worth a look, and remembers what the NameNodes have said.
+ */
+import { extendSpan, type WatchSpan } from './core/watch-span.ts'
+import { REQUEST_INTERVAL_MS, type Nameservice } from './nameservice-watch.ts'
+import type { ListedSocket } from './node/socket-table.ts'
+import { inTurn, type Surroundings, type WatchedNameNode } from './watched-name-node.ts'
+
+export class Lookout {
+  readonly nameNodes: readonly WatchedNameNode[]
+  readonly #id: string
+  #span: WatchSpan
+  #nextRequestMs = -Infinity
+
+  constructor({ id, nameNodes, span }: Nameservice) {
+    this.nameNodes = nameNodes
+    this.#id = id
+    this.#span = span
+  }
+
+  /** Asks one NameNode each second. While one of them is silent, it asks all the others. */
+  poll(nowMs: number): void {
+    this.#span = extendSpan(this.#span, this.nameNodes, nowMs)
+    if (nowMs < this.#nextRequestMs) return
+    this.#nextRequestMs = nowMs + REQUEST_INTERVAL_MS
+    const count = this.nameNodes.some(({ isOverdue }) => isOverdue) ? Infinity : 1
+    for (const nameNode of inTurn(this.nameNodes).slice(0, count)) void nameNode.askState()
+  }
+
+  /**
+   * Returns the NameNodes that are silent while another one is active. So an active NameNode that
+   * merely pauses gets no further connection from each pod.
+   */
+  suspects(): readonly WatchedNameNode[] {
+    const hasActive = this.nameNodes.some(each => !each.isOverdue && each.activePeriod)
+    return hasActive ? this.nameNodes.filter(({ isOverdue }) => isOverdue) : []
+  }
+
+  /** Returns what the watch of a namespace with these sockets begins with. */
+  handOver(world: Surroundings, sockets: readonly ListedSocket[]): Nameservice {
+    const suspectIds = new Set(this.suspects().map(({ id }) => id))
+    const nameNodes = this.nameNodes.map(each => each.copyFor(world, sockets))
+    const suspected = nameNodes.filter(({ id }) => suspectIds.has(id))
+    return { id: this.#id, nameNodes, span: this.#span, suspected }
+  }
+}
