@@ -3,7 +3,7 @@ import { JOURNAL_TIMEOUT_MS } from './cluster-conf.ts'
 import { Cluster } from './cluster.ts'
 import { watchdogsOn } from './watchdog.ts'
 
-/* What the watchdog does, also with each of its assumptions false. The README lists them. */
+/* What the watchdog does, also with each of its assumptions in deploy/rare-cases.md false. */
 
 const DEFAULT_TIMES = [
   ['ha.zookeeper.session-timeout.ms', '10000'],
