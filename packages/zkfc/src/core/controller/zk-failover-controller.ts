@@ -290,6 +290,7 @@ export class ZkFailoverController implements Core<Input, Effect> {
       case 'takeoverAsked':
         return this.#surveys.ask('takeover', this.successors.wanted)
       case 'stopIntended':
+        this.#markKeeper.onStopIntended()
         return this.#stopGuard.onStopIntended(
           this.election.isActive || this.election.isAboutToResume || this.nameNode.isActive,
         )

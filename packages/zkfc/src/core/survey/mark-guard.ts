@@ -26,11 +26,15 @@ export class MarkGuard {
     this.#hasBegun = true
   }
 
+  /** True if clients wait for a successor, and nothing suggests old files. */
+  get isFailover(): boolean {
+    return this.#hasSeenActive && this.#loss === undefined
+  }
+
   /** Starts a check, which ends with `onSurveyed`. Returns false if there is nothing to check. */
   check(): boolean {
     if (!this.#hasBegun) return false
-    const isFailover = this.#hasSeenActive && this.#loss === undefined
-    this.#surveys.ask('markCheck', { markFacts: isFailover ? IN_FAILOVER_MS : AT_START_MS })
+    this.#surveys.ask('markCheck', { markFacts: this.isFailover ? IN_FAILOVER_MS : AT_START_MS })
     return true
   }
 

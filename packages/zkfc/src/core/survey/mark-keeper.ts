@@ -14,7 +14,7 @@ const ROLL_TXN_COUNT = 2
 
 export class MarkKeeper {
   readonly #context: StepContext
-  readonly #surveys: Pick<Surveys, 'ask'>
+  readonly #surveys: Pick<Surveys, 'ask' | 'hurry'>
   #hasBegun = false
   /** The committed txid in the last survey. Undefined before the first one after an activation. */
   #seenTxid: number | undefined
@@ -24,7 +24,7 @@ export class MarkKeeper {
   /** The mark in the last regular survey. */
   #earlierMark: StoredMark | undefined
 
-  constructor(context: StepContext, surveys: Pick<Surveys, 'ask'>) {
+  constructor(context: StepContext, surveys: Pick<Surveys, 'ask' | 'hurry'>) {
     this.#context = context
     this.#surveys = surveys
   }
@@ -41,6 +41,11 @@ export class MarkKeeper {
     }
     this.#isFirst = !isActive
     if (!isActive) this.#seenTxid = undefined
+  }
+
+  /** No successor may follow a stop. The stop does not wait, so a slow answer leaves the mark as it is. */
+  onStopIntended(): void {
+    this.#surveys.hurry('mark')
   }
 
   onSurveyed({ committed, mark, history }: Facts, isActive: boolean): void {
