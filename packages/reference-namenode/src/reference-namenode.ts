@@ -196,6 +196,10 @@ export class ReferenceNameNode {
     return this.#writer?.epoch
   }
 
+  get lastTxid(): number {
+    return this.#writer?.lastTxid ?? this.#tailer.lastTxid
+  }
+
   /** Enters or leaves safe mode, like `hdfs dfsadmin -safemode`. */
   setSafeMode(on: boolean): void {
     this.#isManualSafeMode = on
@@ -442,7 +446,7 @@ export class ReferenceNameNode {
   }
 
   get #beans(): NameNodeBeans {
-    const txid = String(this.#writer?.lastTxid ?? this.#tailer.lastTxid)
+    const txid = String(this.lastTxid)
     const { safeModeTip } = this.#facts
     const now = this.#options.runtime.clock.now()
     return {

@@ -1,5 +1,6 @@
 import { SimRandom } from '@baton/simulation'
 import { runModel } from '../modelcheck/models.ts'
+import { oldCopies } from './controllers/old-copies-world.ts'
 import { takeover } from './controllers/takeover-world.ts'
 import { controllers } from './controllers/world.ts'
 import { ensemble } from './ensemble/world.ts'
@@ -18,7 +19,7 @@ import { routines } from './routines/world.ts'
  * - `settle` waits for recovery after the faults, checks the run, and rejects if a check fails.
  * - `story` is a fixed sequence of events, in which any step can be made to fail.
  */
-export const WORLDS = { controllers, takeover, routines, ensemble, journal }
+export const WORLDS = { controllers, takeover, oldCopies, routines, ensemble, journal }
 
 /**
  * Runs one task. A task is a simulation with random faults from a seed, a fixed sequence of events

@@ -2,7 +2,7 @@ import { InvalidArgumentError, Option } from 'commander'
 import { program, wholeNumber } from '../../support/program.ts'
 import { report, runMany, seedsFrom } from './run-many.ts'
 
-const WORLDS = ['controllers', 'takeover', 'routines', 'ensemble', 'journal']
+const WORLDS = ['controllers', 'takeover', 'oldCopies', 'routines', 'ensemble', 'journal']
 const REPORTS_MAX = 5
 
 function json(text) {

@@ -6,6 +6,7 @@ import { report } from './run-many.ts'
 const SEEDS = {
   controllers: [16, 30, 96_310_425],
   takeover: [1, 2, 118_306_192],
+  oldCopies: [1],
   routines: [53, 62, 69, 716_000_562],
   ensemble: [20, 27],
   journal: [6, 8, 9, 7_200_593],

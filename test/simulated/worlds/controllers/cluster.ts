@@ -7,6 +7,7 @@ import { AppliedEditsChecker } from './applied-edits.ts'
 import { BreadcrumbChecker } from './breadcrumb.ts'
 import { clusterConf, jvmEntries, RPC_PORT, ZKFC_PORT } from './cluster-conf.ts'
 import { whyNotConverged } from './convergence.ts'
+import { FalseWaitChecker } from './false-wait.ts'
 import { runFence, SSH_LOGIN } from './fences.ts'
 import { GentleFencingChecker } from './gentle-fencing.ts'
 import { PatienceChecker } from './patience.ts'
@@ -71,6 +72,8 @@ export class Cluster {
   busy = new Map()
   /** The NameNodes that have automatic failover off from their next start on. */
   manualIds = new Set()
+  /** The JournalNodes whose hosts run without their disks. */
+  unmounted = new Set()
   oldImage = new OldImage(this)
   count
   #checkers
@@ -132,6 +135,7 @@ export class Cluster {
       new PatienceChecker(violation, this),
       new PausedChecker(violation, this),
       new NewerBlocksChecker(violation, this),
+      new FalseWaitChecker(violation, this),
       new KeptRoleChecker(violation, () => this.count('role kept over a restart')),
     ]
     this.server = this.#slot('zk', 'server', (runtime, self) => serverMain(this, runtime, self))
@@ -189,6 +193,8 @@ export class Cluster {
 
   onEvent(event) {
     this.count(`event ${event.kind}`)
+    if (event.failure === 'missingEdits')
+      this.observe({ kind: 'waitForEdits', node: event.namenodeId })
     this.options.onEvent?.(event)
   }
 
@@ -247,11 +253,16 @@ export class Cluster {
   }
   #isTreeLost = false
 
+  async settle() {
+    await this.converge()
+    await this.end()
+  }
+
   /**
    * Waits for the cluster to recover. From now on fencing does not fail or hang, but it may still
    * report success without any effect.
    */
-  async settle() {
+  async converge() {
     const { sim } = this
     this.#isSettling = true
     this.#pauses.clear()
@@ -276,7 +287,6 @@ export class Cluster {
       }
       await sim.runFor(POLL_MS)
     }
-    await this.end()
   }
 
   /**
@@ -628,7 +638,7 @@ export class Cluster {
 
   #addJournalNode(name) {
     const main = (runtime, self) =>
-      journalNodeMain(name, runtime, self, () => this.#servingJournalNodes.add(name))
+      journalNodeMain(this, name, runtime, self, () => this.#servingJournalNodes.add(name))
     this.journalNodes.set(name, this.#slot(name, 'journalnode', main))
     const host = this.sim.host(name)
     host.disk.onOperation = ({ kind, path }) => {

@@ -1,6 +1,7 @@
 import { NamenodeProtocol } from '@baton/hadoop'
 import { afterEach, expect, test } from 'vitest'
 import { RPC_PORT, ZKFC_PORT } from './cluster-conf.ts'
+import { copyOf, replaceFiles } from './journal-files.ts'
 import { JOURNAL_HOSTS } from './journal-quorum.ts'
 import { TakeoverCluster } from './takeover-cluster.ts'
 import { markInTree } from './tree-spy.ts'
@@ -30,12 +31,7 @@ async function write() {
   await cluster.sim.runFor(6000)
 }
 
-function copyOf(name) {
-  const { disk } = cluster.sim.host(name)
-  return disk.paths().map(path => [path, disk.peek(path)])
-}
-
-const copyAll = () => new Map(JOURNAL_HOSTS.map(name => [name, copyOf(name)]))
+const copyAll = () => new Map(JOURNAL_HOSTS.map(name => [name, copyOf(cluster.sim.host(name))]))
 
 function stop(...slots) {
   for (const slot of slots) slot.process?.kill()
@@ -45,9 +41,7 @@ function stop(...slots) {
 async function restartWith(copies) {
   stop(...cluster.nameNodes.values(), ...cluster.journalNodes.values())
   for (const [name, files] of copies) {
-    const { disk } = cluster.sim.host(name)
-    disk.wipe()
-    for (const [path, bytes] of files) disk.put(path, bytes)
+    replaceFiles(cluster.sim.host(name), files)
     cluster.journalNodes.get(name).start()
   }
   await cluster.sim.runFor(1000)
@@ -154,4 +148,31 @@ test('the lost host of the active NameNode and of a JournalNode delays no check 
   cluster.sim.host('j1').crash()
   stop(cluster.nameNodes.get('nn1'))
   await until(() => cluster.activeNameNodes().includes('nn2'), 900)
+})
+
+test('a controller that is stopped stores the mark first', async () => {
+  await start()
+  await write()
+  const before = markInTree().txid
+  cluster.writer.process.resume()
+  await until(() => markInTree().txid > before, 6000)
+  await cluster.sim.runFor(2000)
+  cluster.writer.process.pause()
+  stop(cluster.controllers.get('nn2'))
+  await cluster.sim.runFor(100)
+  cluster.stopController('nn1', 'handOver')
+  await until(() => cluster.controllers.get('nn1').process === undefined, 100)
+  await cluster.sim.runFor(100)
+  expect(markInTree().txid).toBe(cluster.runningNameNodes.get('nn1').lastTxid)
+})
+
+test('in a failover, the old NameNode is asked to step down while the JournalNodes are asked', async () => {
+  await start()
+  await write()
+  // The controller of nn2 has seen an active NameNode by then.
+  await cluster.sim.runFor(20_000)
+  for (const name of JOURNAL_HOSTS.slice(1)) cluster.sim.network.cut('nn2', name)
+  stop(cluster.controllers.get('nn1'))
+  await until(() => cluster.znodes.lock?.names === 'nn2', 10_000)
+  await until(() => cluster.activeNameNodes().length === 0, 100)
 })

@@ -26,9 +26,10 @@ export async function serverMain(cluster, runtime, self) {
   })
 }
 
-export async function journalNodeMain(name, runtime, self, onServing) {
+export async function journalNodeMain(cluster, name, runtime, self, onServing) {
+  const findMissingMount = async () => (cluster.unmounted.has(name) ? '/data' : undefined)
   await orEnd(self, async () => {
-    await startJournalNode(name, runtime)
+    await startJournalNode(name, runtime, cluster.options.journalEntries, { findMissingMount })
     onServing()
     await new Promise(() => {})
   })

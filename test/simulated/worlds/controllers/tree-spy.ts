@@ -122,6 +122,6 @@ function namesIn(data) {
 
 /** Returns the mark that the coordination service has, with the version of its znode. */
 export function markInTree() {
-  const node = latestTree.get(`${PARENT}/BatonMark`)
+  const node = latestTree?.get(`${PARENT}/BatonMark`)
   return node && { ...JSON.parse(Buffer.from(node.data).toString()), mzxid: node.mzxid }
 }
