@@ -4,7 +4,7 @@ import { durationText } from '@baton/runtime'
 import { moveText } from '../shared/reports/demo-report.ts'
 
 const WIDTH = 30
-const NOT_REPORTED = "unknown: only Baton's controllers report it"
+const NOT_REPORTED = "unknown: the controller has not reported it, and Hadoop's never does"
 
 export function formatDrillResult({
   rows,

@@ -8,7 +8,7 @@ import { Writer } from './writer.ts'
 const IDS = ['nn1', 'nn2', 'nn3']
 
 /** Fakes three NameNodes with one shared namespace. The test decides which one is active. */
-function open() {
+function open(events = async () => []) {
   const cluster = { active: 'nn1', names: new Set<string>() }
   const call = async ({ host }: { host: string }) => ({
     state: host === cluster.active ? 'active' : 'standby',
@@ -33,7 +33,7 @@ function open() {
   const gauge = new Gauge({
     watch,
     writer,
-    events: async () => [],
+    events,
     over: new AbortController().signal,
   })
   const measure = (fault: Partial<Fault>) => {
@@ -92,4 +92,20 @@ test('a failover during a restart is a violation only if the restart was quick e
   const [slow, quick] = await Promise.all([brokenWith(0), brokenWith(600_000)])
   expect(slow).toEqual([])
   expect(quick).toContain('it: nn2 is active instead of nn1')
+})
+
+test('a drill waits for a controller that records the end of its failover late', async () => {
+  const steps = []
+  let readCount = 0
+  const { measure, moveTo } = open(async () => (++readCount < 3 ? steps.slice(0, 1) : steps))
+  const begin = async (): Promise<void> => {
+    const base = { at: Date.now(), nameserviceId: 'ns', namenodeId: 'nn2' }
+    steps.push(
+      { ...base, kind: 'lockAcquired' },
+      { ...base, at: base.at + 40, kind: 'activationEnded', outcome: 'active' },
+      { ...base, at: base.at + 41, kind: 'failoverEnded', ok: true, steps: [] },
+    )
+    await moveTo('nn2')
+  }
+  expect((await measure({ begin })).rows).toMatchObject([{ activationMs: 40 }])
 })

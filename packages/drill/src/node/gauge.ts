@@ -1,6 +1,6 @@
 /** Measures the effect of a fault, both on the demo cluster and on a real one. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { ControllerEvent } from '@baton/zkfc'
+import type { ControllerEvent, PhaseTotals } from '@baton/zkfc'
 import { until, type Condition } from '@baton/runtime/node/until'
 import {
   judge,
@@ -15,6 +15,7 @@ import type { Writer } from './writer.ts'
 const FLOWING_MS = 150
 /** A busy NameNode, or one that is still loading edits, can keep a write waiting for long. */
 const WRITE_WITHIN_MS = 120_000
+const REPORT_WITHIN_MS = 3_000
 
 export interface Fault {
   readonly name: string
@@ -107,13 +108,27 @@ export class Gauge<Id extends string> {
     await this.quietFor(fault.settleMs ?? 0)
     const to = await this.active()
     moves ||= mayMove && to !== from
-    const times = measurePhases(await events(), faultAt)
-    const detectionMs = moves && !fault.isPlanned ? times.detectionMs : undefined
+    let times = measurePhases(await events(), faultAt)
     await fault.afterwards(to, writeOutageMs)
+    if (moves && times.activationMs === undefined) times = await this.#awaitPhases(faultAt)
+    const detectionMs = moves && !fault.isPlanned ? times.detectionMs : undefined
     const losses = fault.keepsSessions ? findSessionLosses(await events(), faultAt) : []
     const falseFailoverCount = Math.max(0, watch.movesCount - movesBefore - (moves ? 1 : 0))
     const row = { event: name, from, to, ...times, detectionMs, writeOutageMs, falseFailoverCount }
     return { row, expected: moves && to !== from ? to : next, losses }
+  }
+
+  /** A NameNode takes writes before its controller has confirmed the failover and recorded its end. */
+  async #awaitPhases(faultAt: number): Promise<PhaseTotals> {
+    const deadline = performance.now() + REPORT_WITHIN_MS
+    for (;;) {
+      const events = await this.#instruments.events()
+      const times = measurePhases(events, faultAt)
+      // Hadoop's controllers have no events at all.
+      const isFinal = times.activationMs !== undefined || events.length === 0
+      if (isFinal || performance.now() > deadline) return times
+      await this.quietFor(FLOWING_MS)
+    }
   }
 
   /**

@@ -23,7 +23,7 @@ interface Gap {
 }
 
 /** A controller takes the lock within this time after the end of a pause that has held it back. */
-const AFTER_PAUSE_MS_MAX = 2000
+export const AFTER_PAUSE_MS_MAX = 2000
 const GAPS_MAX = 100
 
 /** Follows one controller, to tell what may have kept it from getting the lock sooner. */

@@ -1,12 +1,24 @@
 /** Divides a failover into its phases, for `baton explain`, `baton drill` and the console alike. */
 import { durationText } from '@baton/runtime'
-import type { ControllerEvent } from '../core/events.ts'
+import type { ControllerEvent, EventKind } from '../core/events.ts'
 import { withoutActiveText } from './describe-change.ts'
+import { overlapMs } from './pause-periods.ts'
 import { isServingAgain, type RoleChange, type WithoutActive } from './role-changes.ts'
 
-/** Each phase is named after the event that ends it. */
-const PHASE_NAMES = ['seen', 'locked', 'steppedDown', 'fenced', 'activated'] as const
-type PhaseName = (typeof PHASE_NAMES)[number]
+/**
+ * A step of the failover is named after the event that ends it. The others are waits: `paused` for
+ * the end of a pause, `ready` for the next active NameNode or its controller to be healthy, and
+ * `missingEdits` for committed edits that the JournalNodes lack.
+ */
+type PhaseName =
+  | 'seen'
+  | 'locked'
+  | 'steppedDown'
+  | 'fenced'
+  | 'activated'
+  | 'paused'
+  | 'ready'
+  | 'missingEdits'
 
 export interface FailoverPhase {
   readonly name: PhaseName
@@ -22,30 +34,57 @@ export interface PhaseTotals {
 
 /**
  * Returns phases that add up to the observed outage, or to the time since `faultAt` if the caller
- * knows that moment. Returns none unless a NameNode was activated. A failed attempt, and the wait
- * after it, count for the phase that has failed.
+ * knows that moment. Each appears once, in the order of their beginnings. Returns none unless a
+ * NameNode was activated. A failed attempt, and the backoff after it, count for the phase that has
+ * failed. A pause counts whenever no fencing or activation is running.
  */
 export function dividePhases(change: RoleChange, faultAt?: number): readonly FailoverPhase[] {
-  const { events, to, withoutActive } = change
+  const { events, to, withoutActive, pauses = [] } = change
   const end = events.findLast(isServingAgain)
   if (end?.kind !== 'activationEnded' || end.namenodeId !== to) return []
   let reachedAt = faultAt ?? (withoutActive && end.at - observedMs(withoutActive))
   if (reachedAt === undefined) return []
   const sums = new Map<PhaseName, number>()
+  const add = (name: PhaseName, ms: number): void => void sums.set(name, (sums.get(name) ?? 0) + ms)
+  if (overlapMs(pauses, reachedAt, reachedAt + 1) > 0) add('paused', 0)
+  const working = new Set<string>()
   let previous: PhaseName | undefined
+  let unpausedMs = 0
+  let pausedMs = 0
   for (const event of events.slice(0, events.indexOf(end) + 1)) {
-    const name = phaseEndedBy(event, previous, change)
-    if (name === undefined) continue
     // The hosts' clocks may differ, and a phase may end while the old NameNode still serves.
-    const durationMs = Math.max(0, Math.min(event.at, end.at) - reachedAt)
-    sums.set(name, (sums.get(name) ?? 0) + durationMs)
-    reachedAt += durationMs
+    const at: number = Math.max(reachedAt, Math.min(event.at, end.at))
+    const heldMs = working.size === 0 ? overlapMs(pauses, reachedAt, at) : 0
+    pausedMs += heldMs
+    unpausedMs += at - reachedAt - heldMs
+    reachedAt = at
+    const name = phaseEndedBy(event, { previous, isWorking: working.size > 0 }, change)
+    if (IS_WORKING_AFTER[event.kind] === true) working.add(event.namenodeId)
+    if (IS_WORKING_AFTER[event.kind] === false) working.delete(event.namenodeId)
+    if (name === undefined) continue
+    add(name, unpausedMs)
+    if (pausedMs > 0) add('paused', pausedMs)
     previous = name
+    unpausedMs = 0
+    pausedMs = 0
   }
-  return PHASE_NAMES.flatMap(name => {
-    const durationMs = sums.get(name)
-    return durationMs === undefined ? [] : { name, durationMs }
-  })
+  const phases = [...sums].map(([name, durationMs]) => ({ name, durationMs }))
+  // A failed activation may precede other phases, but the outage ends with an activation.
+  return phases.toSorted((a, b) => Number(a.name === 'activated') - Number(b.name === 'activated'))
+}
+
+/** Whether a controller is fencing or activating a NameNode after an event of this kind. */
+const IS_WORKING_AFTER: Readonly<Partial<Record<EventKind, boolean>>> = {
+  gracefulFenceStarted: true,
+  fencingStarted: true,
+  activationStarted: true,
+  gracefulFenceEnded: false,
+  fencingEnded: false,
+  activationEnded: false,
+  retryScheduled: false,
+  lockLost: false,
+  electionLeft: false,
+  controllerStarted: false,
 }
 
 function observedMs({ precision, leastMs, durationMs }: WithoutActive): number {
@@ -54,17 +93,28 @@ function observedMs({ precision, leastMs, durationMs }: WithoutActive): number {
 
 function phaseEndedBy(
   event: ControllerEvent,
-  previous: PhaseName | undefined,
-  { from }: RoleChange,
+  {
+    previous,
+    isWorking,
+  }: { readonly previous: PhaseName | undefined; readonly isWorking: boolean },
+  { from, to }: RoleChange,
 ): PhaseName | undefined {
   switch (event.kind) {
     case 'healthChanged': {
+      if (event.to === 'healthy') {
+        const isAwaited = event.namenodeId === to && !isWorking && previous !== 'missingEdits'
+        return isAwaited ? 'ready' : undefined
+      }
       // Once another controller has the lock, bad health may be the result of its fencing.
-      const isFirstSign = previous === undefined && event.namenodeId === from
-      return isFirstSign && event.to !== 'healthy' ? 'seen' : undefined
+      return previous === undefined && event.namenodeId === from ? 'seen' : undefined
     }
     case 'lockAcquired':
       return previous === undefined || previous === 'seen' ? 'locked' : previous
+    case 'decision':
+      return event.failure === 'missingEdits' ? 'missingEdits' : undefined
+    // A controller reads the breadcrumb only after it has found that no edits are missing.
+    case 'breadcrumbRead':
+      return previous === 'missingEdits' ? previous : undefined
     case 'gracefulFenceEnded':
       return event.ok ? 'steppedDown' : 'fenced'
     case 'fencingEnded':
@@ -91,18 +141,44 @@ export function totalPhases(phases: readonly FailoverPhase[]): PhaseTotals {
 
 /** Says in one sentence how long each phase took. Returns undefined if that is unknown. */
 export function describePhases(change: RoleChange): string | undefined {
-  const { fencingMs, activationMs } = totalPhases(dividePhases(change))
-  if (activationMs === undefined || change.withoutActive === undefined) return undefined
-  const first = describeFirstPhase(change.withoutActive, (fencingMs ?? 0) + activationMs)
-  const fencing = fencingMs === undefined ? '' : `, fencing ${durationText(fencingMs)}`
-  return `${nameFirstPhase(change)} took ${first}${fencing}, and activation ${durationText(activationMs)}`
+  const { withoutActive: outage } = change
+  const sums = new Map<string, number>()
+  const words = namePhases(change)
+  const phases = dividePhases(change)
+  if (outage === undefined || phases.length === 0) return undefined
+  // The first part takes the time that no controller saw. That is no part of the fencing or activation.
+  if (phases[0]?.name !== 'paused') sums.set(words.seen, 0)
+  for (const { name, durationMs } of phases) {
+    sums.set(words[name], (sums.get(words[name]) ?? 0) + durationMs)
+  }
+  const [[first] = [''], ...later] = sums
+  const laterMs = later.reduce((sum, [, ms]) => sum + Math.round(ms), 0)
+  const parts = [
+    `${first.charAt(0).toUpperCase()}${first.slice(1)} took ${describeFirstPhase(outage, laterMs)}`,
+    ...later.map(([name, ms]) => `${name} ${durationText(Math.round(ms))}`),
+  ]
+  return `${parts.slice(0, -1).join(', ')}, and ${parts.at(-1)}`
 }
 
-function nameFirstPhase({ events }: RoleChange): string {
+/** Phases with the same words are shown as one. */
+function namePhases(change: RoleChange): Readonly<Record<PhaseName, string>> {
+  const { events, to, pauses, withoutActive } = change
   const kinds = new Set(events.map(({ kind }) => kind))
-  if (kinds.has('resumed')) return 'Detection and the pause'
   const isRequested = kinds.has('gracefulFailoverRequested') || kinds.has('cedeRequested')
-  return isRequested ? 'The handover' : 'Detection'
+  // If no controller saw the outage begin, it is unknown how much of it a pause took.
+  const isStartUnseen = ['least', 'between'].includes(withoutActive?.precision ?? '')
+  const isMixed = pauses !== undefined && isStartUnseen
+  const detection = isMixed ? 'detection and the pause' : isRequested ? 'the handover' : 'detection'
+  return {
+    seen: detection,
+    locked: detection,
+    paused: isMixed ? detection : 'the pause',
+    ready: `the wait for ${to} to be ready`,
+    missingEdits: 'the wait for missing edits',
+    steppedDown: 'fencing',
+    fenced: 'fencing',
+    activated: 'activation',
+  }
 }
 
 /** The first phase is only as exact as the start of the outage. `laterMs` is the rest of the outage. */

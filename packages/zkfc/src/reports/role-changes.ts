@@ -6,9 +6,10 @@ import { describeCause, find, findOutageStart, isFailedTry } from './change-caus
 import { ChangeSigns } from './change-signs.ts'
 import { addOutages, creditLease } from './older-formats.ts'
 import { isLeaving, showsWasActive } from './outage-recorder.ts'
+import { joinPeriods, listEndedPauses, type PausePeriod } from './pause-periods.ts'
 import { listStalls, stallIn, withStalls } from './stalls.ts'
 import { Timeline } from './timeline.ts'
-import { LockWatch } from './lock-watch.ts'
+import { AFTER_PAUSE_MS_MAX, LockWatch } from './lock-watch.ts'
 import type { BeforeLock } from './lock-watch.ts'
 
 /**
@@ -37,6 +38,8 @@ export interface RoleChange {
   /** The cause of the change, as a phrase for the operator. */
   readonly why: string
   readonly withoutActive?: WithoutActive
+  /** The pauses of `from`, of `to` or of the nameservice that ended during the outage, if any. */
+  readonly pauses?: readonly PausePeriod[]
   /** The number of failed attempts to activate a NameNode. */
   readonly failedCount: number
   /** The method that fenced the old active. Absent if it was not fenced. */
@@ -147,7 +150,28 @@ function findChanges(
   for (const event of relevant) finder.take(event)
   const changes = finder.end()
   assignActions(changes, listActions(relevant))
-  return withStalls(changes, listStalls(events))
+  return withStalls(withPauses(changes, events), listStalls(events))
+}
+
+/** Adds the pauses that have kept the next active NameNode's controller from acting. */
+function withPauses(
+  changes: readonly RoleChange[],
+  events: readonly ControllerEvent[],
+): readonly RoleChange[] {
+  const all = listEndedPauses(events).toSorted((a, b) => a.untilAt - b.untilAt)
+  const firstAfter = (at: number): number => firstIndex(all, ({ untilAt }) => untilAt > at)
+  return changes.map(change => {
+    const { from, to, withoutActive } = change
+    const endAt = change.events.findLast(isServingAgain)?.at
+    if (withoutActive === undefined || endAt === undefined) return change
+    // If the start is unknown, the first sign of the outage may follow the end of the pause.
+    const isOpen = withoutActive.precision === 'least'
+    const startAt = endAt - withoutActive.durationMs - (isOpen ? AFTER_PAUSE_MS_MAX : 0)
+    const own = all
+      .slice(firstAfter(startAt), firstAfter(endAt))
+      .filter(({ knownTo, of }) => knownTo === to && [undefined, from, to].includes(of))
+    return own.length === 0 ? change : { ...change, pauses: joinPeriods(own) }
+  })
 }
 
 type OpenToActions = RoleChange & { readonly actions: AutomaticAction[] }
@@ -500,7 +524,15 @@ function measureOutage(
   if (precision === 'least' && earliestAt !== undefined && earliestAt < begin.at) {
     return { durationMs: end.at - earliestAt, leastMs: durationMs, precision: 'between' }
   }
-  return { durationMs, leastMs: precision === 'most' ? 0 : durationMs, precision }
+  if (precision !== 'most') return { durationMs, leastMs: durationMs, precision }
+  const lost = events.find(
+    event =>
+      event.kind === 'healthChanged' &&
+      event.namenodeId === from &&
+      event.to === 'notResponding' &&
+      event.at >= begin.at,
+  )
+  return { durationMs, leastMs: Math.max(0, end.at - (lost ?? end).at), precision }
 }
 
 /**
