@@ -2,7 +2,7 @@ export { readZkfcConfig, stateDirectories, zooKeeperAccess } from './config/conf
 export type { ZkfcConfig, ZooKeeperAccess } from './config/config.ts'
 export * from './core/pause-requests.ts'
 export { causeOfPause, describeEndOfPause } from './core/pause-cause.ts'
-export { formatCallerContext, warnOfLongReason } from './core/controller/reason.ts'
+export { fitPauseReason, formatCallerContext, warnOfLongReason } from './core/controller/reason.ts'
 export { ControlClient, type ControllerAnswer } from './control/control-client.ts'
 export type { Effect, Input, ProcessIdentity } from './core/inputs-and-effects.ts'
 export type { FailoverSettings } from './core/settings.ts'

@@ -35,7 +35,7 @@ test('baton pause suspends automatic failover on every controller, and baton sta
   )
   expect(status.exitCode).toBe(1)
   const states = await rig.baton(['haadmin', '-getAllServiceState'])
-  expect(states.stderr).toMatch(/WARN: the nameservice is paused until .* by .*: new disks/)
+  expect(states.stderr).toMatch(/WARN: the nameservice is paused until .* by .*: "new disks"/)
   const failover = await rig.baton(['haadmin', '-failover', 'nn1', 'nn2'])
   expect(failover.exitCode).toBe(255)
   expect(failover.stderr).toMatch(/paused until .*new disks/)

@@ -6,7 +6,7 @@ export function pauseCommand(): BatonCommand {
     .description('prevent failovers while you work on the cluster')
     .argument('[namenode]', 'pause only this NameNode')
     .addOption(nameserviceOption())
-    .option('--reason <text>', 'why you pause, for the other operators (required)')
+    .option('--reason <text>', 'why you pause (required). The first 500 characters are kept')
     .option('--for <duration>', 'the length of the pause (default: 1h)')
     .option('--until <time>', 'the end of the pause, in UTC')
     .addOption(jsonOption('print the answer of each controller as JSON'))

@@ -99,3 +99,10 @@ test.each([
   expect(result).toMatchObject({ rc, stdout: expect.stringContaining(text) })
   expect(result.stdout).not.toMatch(rc === 0 ? /pause/ : /end of the pause/)
 })
+
+test('baton pause shortens a long reason with a warning, and keeps its line breaks', async () => {
+  const sent = vi.spyOn(ControlClient.prototype, 'pause').mockResolvedValue(reporting())
+  const result = await run([...CONFIGURATION, 'pause', '--reason', `disks\n${'x'.repeat(600)}`])
+  expect(result).toMatchObject({ rc: 0, stderr: expect.stringContaining('longer than 500') })
+  expect(sent.mock.calls[0][1].reason).toBe(`disks\n${'x'.repeat(493)}…`)
+})

@@ -12,6 +12,7 @@ import {
 import {
   causeOfPause,
   describeEndOfPause,
+  fitPauseReason,
   PAUSE_MS_MAX,
   type ControlClient,
   type ControllerReport,
@@ -19,7 +20,7 @@ import {
 } from '@baton/zkfc'
 import { SERVICE_FAILED } from '@baton/zkfc/manual-failover/ha-calls'
 import { UsageError } from '@baton/runtime/command-errors'
-import type { CliIo } from '../shared/io/cli-io.ts'
+import { printWarnings, type CliIo } from '../shared/io/cli-io.ts'
 import type { Handler, Invocation } from '../shared/command-line/invocation.ts'
 import { loadNearest } from '../shared/cluster/load-nearest.ts'
 import { skipRouters } from '../shared/cluster/routers.ts'
@@ -115,7 +116,9 @@ type CarryOut = (io: CliIo, controllers: Controllers, given: Asked) => Promise<n
 const ACTS: Readonly<Record<Act, CarryOut>> = { pause, resume, retry }
 
 async function pause(io: CliIo, controllers: Controllers, given: Asked): Promise<number> {
-  const { untilMs, reason = '' } = given
+  const { untilMs } = given
+  const { reason, warnings } = fitPauseReason(given.reason ?? '')
+  printWarnings(io, warnings)
   const scope = pauseScope(given)
   const answered = await controllers.ask((control, address) =>
     control.pause(address, { reason, untilMs, ...scope }),

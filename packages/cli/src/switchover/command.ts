@@ -12,7 +12,7 @@ export function switchoverCommand(): BatonCommand {
     )
     .addOption(nameserviceOption())
     .option('--to <namenode>', 'the same as the argument')
-    .option('--reason <text>', `the reason, which ${batonCmd('history')} shows`)
+    .option('--reason <text>', `the reason. ${batonCmd('history')} shows its first 500 characters`)
     .option('--dry-run', 'only check, and change nothing')
     .option(
       '--catch-up',

@@ -45,7 +45,7 @@ test('an active NameNode that dies while automatic failover is paused is replace
   await world.sim.runFor(MINUTE_MS)
   expect(moves()).toEqual([])
   const refused = await tell('nn2', (c, to) => c.retry(to))
-  expect(refused.error.message).toMatch(/paused until .* by hdfs at .*: new disks/)
+  expect(refused.error.message).toMatch(/paused until .* by hdfs at .*: "new disks"/)
   await resume(['nn1', 'nn2'])
   await world.sim.runUntil(() => world.isActive('nn2'))
 })

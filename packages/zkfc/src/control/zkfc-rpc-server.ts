@@ -1,6 +1,7 @@
 import { implement, IpcServer, ServiceException, ZKFCProtocol } from '@baton/hadoop'
 import type { CallContext, IpcServerOptions } from '@baton/hadoop'
 import { BUILD, DiskError, formatAddress, oneByOne, within } from '@baton/runtime'
+import { REASON_CHARS_MAX } from '../core/controller/reason.ts'
 import type { Address, Runtime } from '@baton/runtime'
 import { ControlProtocol } from './control-protocol.ts'
 import type { OutputRequest } from './control-protocol.ts'
@@ -244,7 +245,7 @@ export class ZkfcRpcServer {
     this.#refusedMs = this.#refusedMs.filter(at => now - at < MINUTE_MS)
     if (this.#refusedMs.length >= REFUSALS_MAX) return
     this.#refusedMs.push(now)
-    const cause = message.slice(0, REASON_LENGTH_MAX)
+    const cause = message.slice(0, REASON_CHARS_MAX)
     this.#options.events.send({ kind: 'requestRefused', request, caller, cause })
   }
 
@@ -258,8 +259,6 @@ export class ZkfcRpcServer {
   }
 }
 
-const REASON_LENGTH_MAX = 500
-
 function refuse(why: string): never {
   throw new ServiceException('java.lang.IllegalArgumentException', why)
 }
@@ -270,8 +269,8 @@ function checkedPause(
   nowMs: number,
 ): Pick<PauseRequest, 'reason' | 'untilMs'> {
   if (typeof reason !== 'string' || reason.trim() === '') return refuse('a pause needs a reason')
-  if (reason.length > REASON_LENGTH_MAX) {
-    return refuse(`the reason is longer than ${REASON_LENGTH_MAX} characters`)
+  if (reason.length > REASON_CHARS_MAX) {
+    return refuse(`the reason is longer than ${REASON_CHARS_MAX} characters`)
   }
   if (typeof untilMs !== 'number' || !Number.isSafeInteger(untilMs)) {
     return refuse('a pause needs an end time')

@@ -468,7 +468,7 @@ export function describePause(pause: Pause): string {
 }
 
 export function pausedUntil({ untilMs, owner, reason }: Pause): string {
-  return `paused until ${minuteText(untilMs)} UTC by ${owner}: ${reason}`
+  return `paused until ${minuteText(untilMs)} UTC by ${owner}: "${reason}"`
 }
 
 function describeReader({ namenodeId, isForeign, misses }: BreadcrumbReader): string {

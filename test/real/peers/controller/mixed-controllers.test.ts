@@ -110,7 +110,7 @@ test("baton pause blocks a failover by Java's haadmin, and reports that Java's c
   // Java's controller may still have a connection to the killed one, and notices only by using it.
   const failover = first.stderr.includes('EOFException') ? await ask() : first
   expect(failover.exitCode).not.toBe(0)
-  expect(failover.stderr).toMatch(/paused until .*: new disks/)
+  expect(failover.stderr).toMatch(/paused until .*: "new disks"/)
   expect(await cluster.probe.active(ANSWER_MS)).toEqual(['nn1'])
   await cluster.baton('resume', [])
   await cluster.failOver('java', 'nn2')

@@ -4,7 +4,7 @@
  */
 const CLI = 'CLI'
 const BEGIN = `${CLI}: `
-const REASON_CHARS_MAX = 500
+export const REASON_CHARS_MAX = 500
 
 export function formatCallerContext(reason = ''): string {
   const text = shorten(toOneLine(reason))
@@ -19,7 +19,19 @@ export function reasonIn(callerContext = ''): { readonly reason?: string } {
 
 /** Returns a warning if the history will keep only the beginning of this reason. */
 export function warnOfLongReason(reason = ''): readonly string[] {
-  const text = toOneLine(reason)
+  return warnOfShortening(toOneLine(reason))
+}
+
+/** Returns the reason of a pause as the controllers accept it. Its line breaks stay. */
+export function fitPauseReason(given: string): {
+  readonly reason: string
+  readonly warnings: readonly string[]
+} {
+  const text = given.trim()
+  return { reason: shorten(text), warnings: warnOfShortening(text) }
+}
+
+function warnOfShortening(text: string): readonly string[] {
   return shorten(text) === text
     ? []
     : [
