@@ -1,11 +1,21 @@
 import { splitAtCommands, unquoted } from '@baton/runtime'
+import { copyButton } from './copy.ts'
 import { element, type Child } from './dom.ts'
 
-/** Renders a text whose commands are set as code. */
+/** Renders a text whose commands are set as code, each with a button that copies it. */
 export function withCode(text: string): Child {
-  return splitAtCommands(unquoted(text))
-    .map(withOptions)
-    .map((part, at) => (at % 2 === 0 ? part : element('code', {}, part)))
+  return withCommands(text, copyButton)
+}
+
+/** Renders a warning against commands, which therefore get no button. */
+export function withForbiddenCode(text: string): Child {
+  return withCommands(text, () => undefined)
+}
+
+function withCommands(text: string, after: (command: string) => Child): Child {
+  return splitAtCommands(unquoted(text)).map((part, at) =>
+    at % 2 === 0 ? withOptions(part) : [element('code', {}, withOptions(part)), after(part)],
+  )
 }
 
 /** Keeps an option such as `--json` on one line, because a browser may break a line after a dash. */

@@ -4,6 +4,8 @@ import type { ConsoleHistory } from '@baton/console/web'
 
 /** The deadline of every request. The console sends a message at least every 2 s. */
 const SILENT_AFTER_MS = 6_000
+/** A console that has sent nothing for this long is itself the cause of a late status. */
+const QUIET_MS_MAX = 3_000
 /** A status of this age is marked as old. A lost host delays one status by a little over 2 s. */
 const OLD_AFTER_MS = 5_000
 /**
@@ -23,7 +25,7 @@ export interface Update {
 
 /**
  * Why the page is not current. `late`: the console answers, but has no new status. `resuming`: the
- * tab was hidden, and the console has not answered since.
+ * console has not answered for a few seconds, or since the tab was hidden.
  */
 export type Trouble = 'lost' | 'refused' | 'late' | 'resuming'
 
@@ -58,7 +60,8 @@ export class Connection {
     const isOld = this.ageMs > OLD_AFTER_MS + (document.hidden ? RARELY_MS : 0)
     if (this.#failure === 'lost' || this.#failure === 'refused') return this.#failure
     if (!isOld) return undefined
-    return this.#failure ?? (document.hidden ? 'resuming' : 'late')
+    const isHeard = !document.hidden && this.#quietMs() < QUIET_MS_MAX
+    return this.#failure ?? (isHeard ? 'late' : 'resuming')
   }
 
   #onVisibilityChange(): void {

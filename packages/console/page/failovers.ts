@@ -103,8 +103,8 @@ function failover(
   )
 }
 
-function moveText({ from, to, isOver }: Failover): string {
-  if (from === to) return `${to} stays`
+function moveText({ from, to, isOver, outage }: Failover): string {
+  if (from === to && to !== null) return outage === null ? `${to} stays` : `${to} returns`
   return `${from ?? 'none'} → ${to ?? (isOver ? 'none' : '…')}`
 }
 

@@ -1,9 +1,8 @@
 /** Renders the problems and their remedies. The consequences of a problem are folded under it. */
 import { groupByCause, listCauses } from '@baton/diagnosis/findings'
-import type { Finding, NameserviceStatus } from '@baton/diagnosis/status'
-import { withCode } from './advice.ts'
+import type { Finding } from '@baton/diagnosis/status'
+import { withCode, withForbiddenCode } from './advice.ts'
 import { element, folded, type Child, type Toggled } from './dom.ts'
-import { SWITCHOVER_RULES } from './verdict.ts'
 import { countText, sentence } from './words.ts'
 
 export interface ShownFinding {
@@ -19,13 +18,9 @@ export interface ShownFinding {
 }
 
 export function withConsequences(
-  status: NameserviceStatus,
-  isSwitchingOver: boolean,
+  nameservice: string,
+  found: readonly Finding[],
 ): readonly ShownFinding[] {
-  const { nameservice } = status
-  const found = status.findings.filter(
-    ({ rule }) => !isSwitchingOver || !SWITCHOVER_RULES.includes(rule),
-  )
   const effects = [...groupByCause(found)].map(([cause, group]) =>
     group.filter(one => one !== cause),
   )
@@ -34,6 +29,24 @@ export function withConsequences(
     const id = `${nameservice}-${cause.rule}-${cause.about}`
     return all.length === 0 ? cause : { ...cause, consequences: { id, all } }
   })
+}
+
+/** Repeats the remedy of the most severe problem, if that is an incident. */
+export function firstRemedy([first]: readonly ShownFinding[]): Child {
+  if (!first?.remedy || !['critical', 'error', 'unclear'].includes(first.severity)) return undefined
+  return element(
+    'section',
+    { class: 'first' },
+    element('h2', {}, `What to do first about ${first.about}`),
+    remedyLines(first),
+  )
+}
+
+function remedyLines({ remedy, never }: ShownFinding): Child {
+  return [
+    remedy === null ? undefined : element('p', { class: 'remedy' }, withCode(`→ ${remedy}`)),
+    never && element('p', { class: 'never' }, withForbiddenCode(`Never: ${never}`)),
+  ]
 }
 
 export function findings(all: readonly ShownFinding[], toggled: Toggled): Child {
@@ -51,7 +64,7 @@ export function findings(all: readonly ShownFinding[], toggled: Toggled): Child 
 }
 
 function finding(one: ShownFinding, toggled: Toggled): Element {
-  const { rule = '', severity, about, why, facts = [], remedy, never, consequences } = one
+  const { rule = '', severity, about, why, facts = [], consequences } = one
   return element(
     'li',
     { class: severity, 'data-key': `${rule} ${about}` },
@@ -60,8 +73,7 @@ function finding(one: ShownFinding, toggled: Toggled): Element {
     facts.map(fact =>
       element('p', { class: 'fact' }, element('b', {}, `${fact.about}: `), withCode(fact.text)),
     ),
-    remedy === null ? undefined : element('p', { class: 'remedy' }, withCode(`→ ${remedy}`)),
-    never && element('p', { class: 'never' }, withCode(`Never: ${never}`)),
+    remedyLines(one),
     consequences &&
       folded(
         { id: consequences.id, title: countText(consequences.all.length, 'consequence'), toggled },

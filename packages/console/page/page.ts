@@ -5,13 +5,14 @@ import { ageText, batonCmd, unmarked, visibleText } from '@baton/runtime'
 import { actions, stalls } from './actions.ts'
 import { withCode } from './advice.ts'
 import { Connection, type Trouble } from './connection.ts'
+import { copyCommand } from './copy.ts'
 import { element, update, type Child } from './dom.ts'
 import { failovers } from './failovers.ts'
-import { findings, withConsequences, type ShownFinding } from './findings.ts'
+import { findings, firstRemedy, withConsequences, type ShownFinding } from './findings.ts'
 import { lanes } from './lanes.ts'
+import { findMove } from './move.ts'
 import { topology } from './topology.ts'
 import {
-  isSwitchingOver,
   sortByUrgency,
   summarize,
   summarizeOtherCluster,
@@ -29,6 +30,7 @@ const toggled = new Map<string, boolean>()
 
 const page = document.querySelector('#page') as HTMLElement
 const news = document.querySelector('#news') as Element
+const copied = document.querySelector('#copied') as Element
 
 const connection = new Connection(received => {
   history = received.history ?? history
@@ -43,6 +45,8 @@ const connection = new Connection(received => {
 // A closed `<details>` section has no content in the DOM. So this handler opens and closes sections
 // in place of the browser, and renders the page again.
 page.addEventListener('click', event => {
+  const button = (event.target as Element).closest('.copy')
+  if (button) return copyCommand(button, copied)
   const summary = (event.target as Element).closest('summary')
   const details = summary?.parentElement
   if (!summary || !(details instanceof HTMLDetailsElement)) return
@@ -68,9 +72,12 @@ function buildParts(): readonly Part[] {
       lastActive === null
         ? undefined
         : { durationMs: atMs - lastActive.untilMs, text: lastActive.outage }
+    const move = findMove(status, past[0])
+    const found = withConsequences(status.nameservice, (move ?? status).findings)
     const content = (): Child => [
-      topology(status),
-      findings(withConsequences(status, isSwitchingOver(status, past[0])), toggled),
+      firstRemedy(found),
+      topology(status, move),
+      findings(found, toggled),
       actions(
         status.nameservice,
         [...status.actions, ...past.flatMap(one => one.actions)],

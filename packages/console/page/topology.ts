@@ -6,6 +6,7 @@
 import type { NameNodeStatus, NameserviceStatus } from '@baton/diagnosis/status'
 import { ageText, maxOf, minOf, softwareText, type Software } from '@baton/runtime'
 import { drawing, element, type Child } from './dom.ts'
+import type { Move } from './move.ts'
 import { countText, numberText, unbroken } from './words.ts'
 
 /**
@@ -32,7 +33,7 @@ interface Column {
   readonly parts: readonly Part[]
 }
 
-export function topology(status: NameserviceStatus): Element {
+export function topology(status: NameserviceStatus, move: Move | undefined): Element {
   const journals: Column = {
     title: 'JournalNodes',
     task: 'keep the edit log',
@@ -41,7 +42,7 @@ export function topology(status: NameserviceStatus): Element {
   const nameNodes: Column = {
     title: 'NameNodes',
     task: 'serve clients',
-    parts: status.nameNodes.map(nameNode),
+    parts: status.nameNodes.map(node => ({ ...nameNode(node), ...inHeader(node, status, move) })),
   }
   const controllers: Column = {
     title: 'Controllers',
@@ -174,6 +175,27 @@ function nameNode(node: NameNodeStatus): Part {
   if (node.stall) return { ...known, grade: 'missing', state: `${state}, stalled`, facts }
   const grade = state === 'active' ? 'active' : isServing ? 'well' : 'missing'
   return { ...known, grade, state, facts }
+}
+
+/** Returns how the header sees a NameNode, where that differs from the NameNode's own answer. */
+function inHeader(
+  { id, state, takeover }: NameNodeStatus,
+  { verdict }: NameserviceStatus,
+  move: Move | undefined,
+): Partial<Part> {
+  if (move === undefined) {
+    return state === 'active' && verdict.severity === 'critical' ? { grade: 'missing' } : {}
+  }
+  const { stage, failover } = move
+  const isOld = id === failover.from
+  if (stage === 'failing') return isOld ? { grade: 'missing', state: 'may have failed' } : {}
+  if (stage === 'replaced') {
+    if (id === failover.to) return { grade: 'active', state: 'active' }
+    return isOld ? { grade: 'missing', state: 'replaced' } : {}
+  }
+  if (isOld && stage === 'switching') return { grade: 'well', state: 'hands over' }
+  const isRejoining = takeover?.obstacles.every(({ kind }) => kind === 'election') === true
+  return isRejoining ? { grade: 'well' } : {}
 }
 
 function dataNodesText({ dataNodeCount, staleDataNodeCount }: NameNodeStatus): string | undefined {

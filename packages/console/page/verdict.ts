@@ -2,9 +2,9 @@
 import { listCauses } from '@baton/diagnosis/findings'
 import type { Finding, NameserviceStatus } from '@baton/diagnosis/status'
 import type { Failover, HeardNameservice } from '@baton/console/web'
-import { maxOf } from '@baton/runtime'
 import { withCode } from './advice.ts'
 import { element } from './dom.ts'
+import { findMove, isOverdue, type Move } from './move.ts'
 import { sentence } from './words.ts'
 
 /**
@@ -20,9 +20,6 @@ const CLIENTS_FAIL: readonly string[] = [
   'active-cannot-serve',
   'active-without-datanodes',
 ]
-
-/** These rules report the usual steps of a planned switchover, which are no problem then. */
-export const SWITCHOVER_RULES: readonly Finding['rule'][] = ['no-active', 'transition-runs']
 
 /** The summary of one nameservice. */
 export interface Summary {
@@ -42,20 +39,17 @@ export interface Summary {
 export function summarize(status: NameserviceStatus, newest: Failover | undefined): Summary {
   const { nameservice: name, verdict: judged, hostLoss, nameNodes } = status
   const { outcome, severity, serving, headline, reason, survival } = judged
-  if (isSwitchingOver(status, newest)) {
-    const more = 'Clients wait until the next NameNode is active.'
-    const tone = severity === 'critical' ? 'alarm' : 'wary'
-    return { name, tone, says: 'a planned switchover is under way', more }
-  }
-  if (severity !== 'critical' && isOvertaken(status, newest)) {
-    return { name, tone: 'alarm', says: 'a failover has begun', more: sentence(newest.why) }
-  }
+  const move = findMove(status, newest)
+  if (move !== undefined) return { name, ...summarizeMove(status, move) }
   const isCalm = outcome === 'ready' && (severity ?? 'notice') === 'notice'
-  const isOutage =
-    severity === 'critical' || status.findings.some(({ rule }) => CLIENTS_FAIL.includes(rule))
+  const isOutage = severity === 'critical' || doClientsFail(status.findings)
   const tone = isOutage ? 'alarm' : isCalm ? 'calm' : 'wary'
-  const sentences = [survival, outcome === 'ready' ? describeConcerns(status) : '']
-  const more = sentences.filter(Boolean).map(sentence).join(' ') || undefined
+  const more = joinSentences(
+    isOverdue(status, newest) ? 'a planned switchover has not ended in the usual time' : '',
+    outcome === 'noneActive' ? describeHindrance(status) : '',
+    survival,
+    outcome === 'ready' ? describeConcerns(status.findings) : '',
+  )
   const active = nameNodes.find(({ state }) => state === 'active')?.id
   const lost =
     hostLoss === null
@@ -71,38 +65,50 @@ export function summarize(status: NameserviceStatus, newest: Failover | undefine
 }
 
 /** Names what needs attention although a failover would work. */
-function describeConcerns({ findings }: NameserviceStatus): string {
+function describeConcerns(findings: readonly Finding[]): string {
   const concerns = listCauses(findings).filter(({ severity }) => severity !== 'notice')
   const names = [...new Set(concerns.map(({ about }) => about))]
   return names.length === 0 ? '' : `needs attention: ${names.join(', ')}`
 }
 
-/** An event that is further ahead of the status than this comes from a host with a wrong clock. */
-const AHEAD_MS_MAX = 10_000
-
-/** True if the history has a failure that the status cannot know yet, because a poll takes longer. */
-function isOvertaken(status: NameserviceStatus, newest: Failover | undefined): newest is Failover {
-  if (newest === undefined || newest.isOver || newest.isPlanned || newest.from === null)
-    return false
-  const aheadMs = maxOf([newest, ...newest.actions].map(({ atMs }) => atMs)) - status.atMs
-  return aheadMs > -ANSWER_AGE_MS_MAX && aheadMs < AHEAD_MS_MAX
+function summarizeMove(status: NameserviceStatus, move: Move): Omit<Summary, 'name'> {
+  const { stage, failover, findings } = move
+  const { from, to, why } = failover
+  if (stage === 'failing') {
+    const more = joinSentences(why, describeHindrance(status))
+    return { tone: 'alarm', says: `${from} may no longer be active`, more }
+  }
+  if (stage === 'replaced') {
+    return { tone: 'wary', says: `${to} has taken over from ${from}`, more: sentence(why) }
+  }
+  const concerns = describeConcerns(findings)
+  const tone = doClientsFail(findings) ? 'alarm' : concerns === '' ? 'calm' : 'wary'
+  const [says, next] =
+    stage === 'switching'
+      ? ['a planned switchover is under way', 'clients wait while the active role moves']
+      : [`${to} is active`, `the planned switchover from ${from} is ending`]
+  return { tone, says, more: joinSentences(next, concerns) }
 }
 
-/** A planned switchover that takes longer than this is shown like any other outage. */
-const SWITCHOVER_MS_MAX = 20_000
-/** For this long after the end of a switchover, a status may still contain answers from before it. */
-const ANSWER_AGE_MS_MAX = 2_000
+/** Says what keeps the controllers from making a NameNode active, if they wait on purpose. */
+function describeHindrance({ nameNodes, findings }: NameserviceStatus): string {
+  const reports = nameNodes.flatMap(({ controller }) => controller?.report ?? [])
+  // A failover that has begun before a pause continues.
+  if (reports.some(({ fencing, transition }) => fencing ?? transition)) return ''
+  if (reports.some(({ failure }) => failure?.kind === 'missingEdits')) {
+    return 'no NameNode is made active while the JournalNodes lack committed edits'
+  }
+  // A pause is an error only if it leaves no NameNode that could take over.
+  const isPaused = findings.some(({ rule, severity }) => rule === 'paused' && severity === 'error')
+  return isPaused ? 'no failover will come before the pause ends' : ''
+}
 
-/** True if no NameNode is active only because a planned switchover is under way. */
-export function isSwitchingOver(status: NameserviceStatus, newest: Failover | undefined): boolean {
-  if (status.verdict.outcome !== 'noneActive' || newest?.isPlanned !== true) return false
-  if (status.atMs - newest.atMs >= SWITCHOVER_MS_MAX) return false
-  const isOtherDanger = ({ rule, severity }: Finding): boolean =>
-    severity === 'critical' && !SWITCHOVER_RULES.includes(rule)
-  if (status.findings.some(isOtherDanger)) return false
-  if (!newest.isOver) return true
-  const endMs = newest.steps.at(-1)?.atMs ?? newest.atMs
-  return newest.to !== null && status.atMs - endMs < ANSWER_AGE_MS_MAX
+function doClientsFail(findings: readonly Finding[]): boolean {
+  return findings.some(({ rule }) => CLIENTS_FAIL.includes(rule))
+}
+
+function joinSentences(...texts: readonly string[]): string | undefined {
+  return texts.filter(Boolean).map(sentence).join(' ') || undefined
 }
 
 /**

@@ -1,12 +1,17 @@
 import type { ConsoleHistory, ConsoleSource } from '@baton/console/web'
 import { atMostEvery, type NameserviceStatus } from '@baton/diagnosis/status'
-import type { Configuration } from '@baton/hadoop'
+import { ConfigurationError, type Configuration } from '@baton/hadoop'
 import { batonCmd, type Clock } from '@baton/runtime'
 
 const READ_EVERY_MS = 3_000
 
 /** The page does not quote the error, because a parser may quote a secret from the files. */
-const UNUSABLE = `the site files cannot be read or used any more, so the console keeps the last good ones. ${batonCmd('status')} on its host says why`
+function describeUnusable(error: Error, place: string | undefined): string {
+  const details = error instanceof ConfigurationError ? error.details : []
+  const files = [...new Set(details.flatMap(({ file }) => file ?? []))]
+  const named = files.length > 0 ? files.join(' and ') : place
+  return `the site files cannot be read or used any more, so the console keeps the last good ones. ${named ? `Check ${named}. ` : ''}${batonCmd('status')} on its host says why`
+}
 
 /** The cluster that one version of the site files describes. */
 export interface OpenCluster extends ConsoleSource {
@@ -29,7 +34,8 @@ export class FollowingSource implements OpenCluster {
   readonly #queries = new Set<Promise<unknown>>()
   #cluster: OpenCluster
   #content: string
-  #error: string | undefined
+  readonly #place: string | undefined
+  #error: Error | undefined
   #reloading: Promise<void> | undefined
 
   /** `cluster` was opened with `conf`. */
@@ -37,6 +43,7 @@ export class FollowingSource implements OpenCluster {
     this.#options = options
     this.#cluster = cluster
     this.#content = contentOf(conf)
+    this.#place = conf.origin.file ?? conf.origin.directory
     this.#follow = atMostEvery(options.clock, READ_EVERY_MS, () => {
       this.#reloading ??= this.#reload().finally(() => (this.#reloading = undefined))
       return this.#reloading
@@ -44,7 +51,7 @@ export class FollowingSource implements OpenCluster {
   }
 
   get problem(): string | undefined {
-    return this.#error === undefined ? undefined : UNUSABLE
+    return this.#error && describeUnusable(this.#error, this.#place)
   }
 
   get warnings(): readonly string[] | undefined {
@@ -81,9 +88,9 @@ export class FollowingSource implements OpenCluster {
       this.#error = undefined
     } catch (error) {
       if (!(error instanceof Error)) throw error
-      if (error.message !== this.#error)
+      if (error.message !== this.#error?.message)
         warn(`the console keeps the last good site files: ${error.message}`)
-      this.#error = error.message
+      this.#error = error
     }
     if (this.#cluster === old) return
     // A query whose connections are closed would report healthy daemons as silent.

@@ -12,7 +12,9 @@ async function withFeed(lookMs, body, stateIn = _ => 'active', readHistory = und
     const poll = async () => {
       const number = looks.push(clock.now())
       await sleep(typeof lookMs === 'function' ? lookMs(number) : lookMs)
-      return [{ number, nameNodes: [{ state: stateIn(number) }] }]
+      const state = stateIn(number)
+      const findings = state === 'active' ? [] : [{ rule: 'no-active', severity: 'critical' }]
+      return [{ number, nameNodes: [{ state }], findings }]
     }
     let history = { problems: [], failovers: [] }
     const takeHistory = async () => [history, (history = undefined)][0]

@@ -1,4 +1,5 @@
 import { unmarked, within, type Cancel, type Clock } from '@baton/runtime'
+import { SWITCHOVER_RULES } from '@baton/diagnosis/findings'
 import type { NameserviceStatus } from '@baton/diagnosis/status'
 import type { ConsoleHistory } from './failovers.ts'
 
@@ -162,7 +163,10 @@ export class ConsoleFeed {
   }
 }
 
-/** True if every NameNode answers, and none is active. */
-function mayBeSwitchingOver({ nameNodes }: NameserviceStatus): boolean {
-  return nameNodes.every(({ state }) => state !== null && state !== 'active')
+/** True if every NameNode answers or is in a transition, and the roles seem to be out of order. */
+function mayBeSwitchingOver({ nameNodes, findings }: NameserviceStatus): boolean {
+  const problems = findings.filter(({ severity }) => severity !== 'notice').map(({ rule }) => rule)
+  if (problems.includes('transition-runs')) return true
+  const isAnswered = nameNodes.every(({ state }) => state !== null)
+  return isAnswered && problems.some(rule => SWITCHOVER_RULES.includes(rule))
 }

@@ -89,11 +89,18 @@ test('a requested failover counts as planned until it needs fencing', () => {
   expect(historyFrom([...asked, fencing]).failovers[0].isPlanned).toBe(false)
 })
 
+test("a switchover is planned by the old controller's events alone, unless a failure came first", () => {
+  const cede = [5200, 'nn1', 'cedeRequested', { caller: 'hdfs', periodMs: 10_000 }]
+  expect(historyFrom([...NN1_ACTIVE, cede]).failovers[0].isPlanned).toBe(true)
+  const failed = [...NN1_ACTIVE, FENCED[0], FENCED[1], cede]
+  expect(historyFrom(failed).failovers[0].isPlanned).toBe(false)
+})
+
 test('a failover shows both the observed duration of its outage and the longest possible duration', () => {
   const hung = { from: 'healthy', to: 'notResponding', cause: 'no answer', silentMs: 900 }
   const [, , ...rest] = FENCED
   const events = [...NN1_ACTIVE, [5100, 'nn1', 'healthChanged', hung], ...rest]
-  const outage = { durationMs: 2050, seenMs: 0, text: 'at most 2.0 s' }
+  const outage = { durationMs: 2050, seenMs: 1150, text: 'at most 2.0 s' }
   expect(historyFrom(events).failovers[0]?.outage).toMatchObject(outage)
 })
 

@@ -240,7 +240,7 @@ function toFailover(change: RoleChange): Failover {
     fencing: describeFencing(change) ?? null,
     clientWait: describeClientWait(change) ?? null,
     actions,
-    isPlanned: isSmooth && events.some(isRequest),
+    isPlanned: isSmooth && isRequestedFirst(events),
     failedCount,
     isOver: to !== null || endedAt !== undefined,
     outage: toOutage(change),
@@ -261,8 +261,16 @@ function isTrouble(event: ControllerEvent): boolean {
   return event.kind === 'fencingStarted' || event.kind === 'fencingAttempt'
 }
 
+/** A controller also requests a failover by itself, but only after its NameNode has failed. */
+function isRequestedFirst(events: readonly ControllerEvent[]): boolean {
+  const first = events.find(event => isRequest(event) || event.outage?.why !== undefined)
+  return first !== undefined && isRequest(first)
+}
+
 function isRequest(event: ControllerEvent): boolean {
   if (event.kind === 'controllerStopping') return event.mode === 'handOver'
+  // The events of the old controller may arrive before those of the one that got the request.
+  if (event.kind === 'cedeRequested') return event.periodMs > 0
   return event.kind === 'gracefulFailoverRequested'
 }
 

@@ -2,6 +2,7 @@
 import { hasSubjectsOf, haveSameSubjects, listSubjectsOf, named } from './subjects.ts'
 import type { Named } from './subjects.ts'
 
+export { SWITCHOVER_RULES } from './rule-names.ts'
 export * from './subjects.ts'
 
 /**

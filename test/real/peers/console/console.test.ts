@@ -123,7 +123,7 @@ test('the console draws each failover as a bar whose length is proportional to t
   expect(widths.map(width => Math.round(width / pixelsPerMs / 100) * 100)).toEqual(lengthsMs)
 })
 
-test('with a lost host, the page shows the whole diagram on the first screen, one finding, and what the controllers did', async () => {
+test('with a lost host, the page shows the remedy on the first screen, one finding, and what the controllers did', async () => {
   const action = (kind, atMs) => ({ kind, atMs, namenodeId: 'nn1', text: `the reason of ${kind}` })
   const [freeze, lease] = [action('freeze', 1_000), action('leaseTakeover', 9_000)]
   const status = { ...hostLost(), actions: [lease] }
@@ -136,18 +136,18 @@ test('with a lost host, the page shows the whole diagram on the first screen, on
     '1 Jan 00:00:09The reason of leaseTakeover.',
     '1 Jan 00:00:01The reason of freeze.',
   ])
-  for (const size of [
-    { width: 390, height: 844 },
-    { width: 1366, height: 660 },
+  for (const [selector, size] of [
+    ['.first .remedy', { width: 360, height: 700 }],
+    ['.topology', { width: 1366, height: 768 }],
   ]) {
     await page.setViewportSize(size)
-    const { y, height } = await page.locator('.topology').boundingBox()
+    const { y, height } = await page.locator(selector).boundingBox()
     expect(y + height, `at ${size.width} pixels`).toBeLessThan(size.height)
   }
   expect(await page.locator('.findings .remedy').allTextContents()).toEqual([
     '→ check the power, and run baton status -ns prod on m2',
   ])
-  expect(await page.locator('.remedy code').allTextContents()).toEqual(['baton status -ns prod'])
+  expect(await page.locator('.first code').allTextContents()).toEqual(['baton status -ns prod'])
   await page.getByText('It died.').click()
   await page.getByText(fencing).waitFor()
   await page.getByText('2 consequences').click()
@@ -157,7 +157,7 @@ test('with a lost host, the page shows the whole diagram on the first screen, on
   await page.close()
 })
 
-test('a planned switchover is red as in status, and is named unless it takes too long', async () => {
+test('a planned switchover hides no other problem, and is an alarm if it takes too long', async () => {
   const status = hostLost()
   const outage = { durationMs: 900, seenMs: 900, text: '0.9 s' }
   const noActive = { rule: 'no-active', severity: 'critical', about: 'prod', why: 'none is active' }
@@ -170,7 +170,7 @@ test('a planned switchover is red as in status, and is named unless it takes too
       failover({ atMs: 1, outage }),
     ],
   )
-  await page.locator('.verdict.alarm', { hasText: 'A planned switchover is under way' }).waitFor()
+  await page.locator('.verdict.wary', { hasText: 'A planned switchover is under way' }).waitFor()
   const [planned, failed] = await page
     .locator('.bar .sure')
     .evaluateAll(bars => bars.map(bar => getComputedStyle(bar).fill))
@@ -180,7 +180,7 @@ test('a planned switchover is red as in status, and is named unless it takes too
     expect.stringContaining('That host is down'),
   ])
   status.atMs += 60_000
-  await page.locator('.verdict.alarm', { hasNotText: 'planned switchover' }).waitFor()
+  await page.locator('.verdict.alarm', { hasText: 'has not ended in the usual time' }).waitFor()
   await page.locator('.findings .critical').waitFor()
   await page.close()
 })
@@ -190,9 +190,37 @@ test('a planned switchover is named if its end is known before the next status',
   const steps = [{ atMs: status.atMs - 100, who: 'nn2', what: 'it is active', output: [] }]
   const ended = failover({ atMs: status.atMs - 1_000, isPlanned: true, steps })
   const page = await openWith([status], [ended])
-  await page.locator('.verdict.alarm', { hasText: 'A planned switchover is under way' }).waitFor()
+  await page.locator('.verdict.wary', { hasText: 'A planned switchover is under way' }).waitFor()
   status.atMs += 3_000
   await page.locator('.verdict.alarm', { hasNotText: 'planned switchover' }).waitFor()
+  await page.close()
+})
+
+test('the keyboard reaches the first remedy first, and copies its command alone without HTTPS', async () => {
+  const page = await openWith([hostLost()], [])
+  await page.locator('.first').waitFor()
+  // The test itself answers for this name, which makes the page an insecure context.
+  const own = page.url()
+  await page.route('http://console.invalid/**', async route => {
+    const path = new URL(route.request().url()).pathname.slice(1)
+    const body = `event: status\ndata: ${JSON.stringify({ nameservices: [hostLost()] })}\n\n`
+    if (path === 'events') return route.fulfill({ contentType: 'text/event-stream', body })
+    await route.fulfill({ response: await route.fetch({ url: own + path }) })
+  })
+  await page.goto('http://console.invalid/')
+  await page.locator('.first').waitFor()
+  expect(await page.evaluate(() => [isSecureContext, 'clipboard' in navigator])).toEqual([
+    false,
+    false,
+  ])
+  // The page loses this console at once, and its banner has a command too.
+  await page.locator('.connection').waitFor()
+  for (const key of ['Tab', 'Tab', 'Enter']) await page.keyboard.press(key)
+  await page.getByText('The command is copied.').waitFor()
+  expect(await page.locator('.first .copy:focus').count()).toBe(1)
+  await page.evaluate(() => document.body.appendChild(document.createElement('textarea')).focus())
+  await page.keyboard.press('Control+V')
+  expect(await page.locator('textarea').inputValue()).toBe('baton status -ns prod')
   await page.close()
 })
 

@@ -155,12 +155,42 @@ test('a warning about the Routers reaches the header and the title, until it end
   expect(await page.locator('.verdict.calm').count()).toBe(1)
 })
 
-test('the header follows a failover that only the history knows yet', async () => {
-  const { page, send } = await open(healthy())
+test('the header and the boxes follow a failover that only the history knows yet', async () => {
+  const standby = GENERATED.flatMap(one => one.nameNodes).find(one => one.state === 'standby')
+  const nameNodes = [
+    { ...standby, id: 'nn1', address: 'a', state: 'active', controller: null },
+    { ...standby, id: 'nn2', address: 'b', controller: null },
+  ]
+  const { page, send, show } = await open(healthy({ nameNodes }))
   const begun = { nameservice: 'ns', atMs: 500, from: 'nn1', to: null, why: 'nn1 is frozen' }
-  const failovers = [{ ...begun, isOver: false, outage: null, actions: [] }]
-  send('history', { ...buildConsoleHistory([], {}, []), failovers })
+  const tell = more => {
+    const failovers = [{ ...begun, isOver: false, outage: null, actions: [], steps: [], ...more }]
+    send('history', { ...buildConsoleHistory([], {}, []), failovers })
+  }
+  tell({})
   await page.locator('.verdict.alarm', { hasText: 'nn1 is frozen' }).waitFor()
+  expect(await page.locator('.part.active').count()).toBe(0)
+  const paused = { rule: 'paused', severity: 'error', about: 'ns', why: 'paused', remedy: 'wait' }
+  await show(healthy({ nameNodes, findings: [paused] }))
+  expect(await page.locator('.verdict').textContent()).toContain('No failover will come')
+  tell({ to: 'nn2', isOver: true })
+  await page.locator('.verdict.wary', { hasText: 'nn2 has taken over from nn1' }).waitFor()
+  expect(await page.locator('.part.active .state').allTextContents()).toEqual(['nn2 active'])
+})
+
+test('the header says that the controllers wait for missing edits', async () => {
+  const standby = GENERATED.flatMap(one => one.nameNodes).find(one => one.controller?.report)
+  const report = { failure: { kind: 'missingEdits' } }
+  const nameNodes = [{ ...standby, controller: { ...standby.controller, report } }]
+  const verdict = { outcome: 'noneActive', severity: 'critical', serving: 'NO NameNode is active' }
+  const { page } = await open(healthy({ nameNodes, verdict }))
+  expect(await page.locator('.verdict.alarm').textContent()).toContain('lack committed edits')
+})
+
+test('a console that has fallen silent is not said to wait for the cluster', async () => {
+  const { page } = await open(healthy())
+  await page.clock.runFor(6_000)
+  expect(await page.locator('.connection').textContent()).toContain('waiting for the console')
 })
 
 test('the row of another cluster is not calm while Redis cannot be read', async () => {
@@ -277,7 +307,7 @@ test('a running console follows the site files, keeps the last good ones, and na
   await page.getByText('The controller of nn1 has not returned its events').waitFor()
 
   writeFileSync(join(path, 'hdfs-site.xml'), '<configuration><property>')
-  await page.locator('.files', { hasText: 'keeps the last good ones' }).waitFor()
+  await page.locator('.files', { hasText: /keeps the last good ones.*hdfs-site.xml/ }).waitFor()
   expect(await page.title()).toContain('Old site files')
   expect(await box(ports[0]).count()).toBe(1)
   expect(child.log).toContain('hdfs-site.xml')

@@ -1,0 +1,84 @@
+/**
+ * Compares the status with the newest failover. A poll takes time, so the history may be ahead of it,
+ * and only the history knows whether a change of roles was planned.
+ */
+import { isAbout, SWITCHOVER_RULES } from '@baton/diagnosis/findings'
+import type { Finding, NameserviceStatus } from '@baton/diagnosis/status'
+import type { Failover } from '@baton/console/web'
+import { maxOf } from '@baton/runtime'
+
+/** A move of the active role that the status alone would misrepresent. */
+export interface Move {
+  /**
+   * `switching`: a planned switchover runs. `settling`: its target is active, and the old NameNode is
+   * about to be a standby. `failing` and `replaced`: the status still shows the old NameNode as active.
+   */
+  readonly stage: 'switching' | 'settling' | 'failing' | 'replaced'
+  readonly failover: Failover
+  /** The findings of the status, without those about the usual steps of a planned switchover. */
+  readonly findings: readonly Finding[]
+}
+
+/** A planned switchover that takes longer than this is shown like any other outage. */
+const SWITCHOVER_MS_MAX = 20_000
+/** For this long after an event, a status may still contain answers from before it. */
+const ANSWER_AGE_MS_MAX = 2_000
+/** The old NameNode's controller is back in the election within this time after a switchover. */
+const SETTLES_MS_MAX = 5_000
+/** An event that is further ahead of the status than this comes from a host with a wrong clock. */
+const AHEAD_MS_MAX = 10_000
+
+export function findMove(
+  status: NameserviceStatus,
+  newest: Failover | undefined,
+): Move | undefined {
+  if (newest === undefined || newest.from === null) return undefined
+  if (newest.isOver && (newest.to === null || newest.to === newest.from)) return undefined
+  return newest.isPlanned ? findSwitchover(status, newest) : findFailure(status, newest)
+}
+
+/** True if a planned switchover has not ended in the usual time. */
+export function isOverdue(status: NameserviceStatus, newest: Failover | undefined): boolean {
+  if (newest?.isPlanned !== true || newest.isOver) return false
+  return status.verdict.outcome === 'noneActive' && status.atMs - newest.atMs >= SWITCHOVER_MS_MAX
+}
+
+function findSwitchover(status: NameserviceStatus, failover: Failover): Move | undefined {
+  const findings = status.findings.filter(one => !isUsualStep(status, one))
+  const ageMs = status.atMs - (failover.isOver ? lastSignMs(failover) : failover.atMs)
+  if (ageMs < -AHEAD_MS_MAX || findings.some(({ severity }) => severity === 'critical'))
+    return undefined
+  const next = status.nameNodes.find(({ id, state }) => state === 'active' && id !== failover.from)
+  if (next !== undefined) {
+    const isRecent = ageMs < (failover.isOver ? SETTLES_MS_MAX : SWITCHOVER_MS_MAX)
+    const isSettling = isRecent && findings.length < status.findings.length
+    return isSettling ? { stage: 'settling', failover: { ...failover, to: next.id }, findings } : undefined
+  }
+  const limitMs = failover.isOver ? ANSWER_AGE_MS_MAX : SWITCHOVER_MS_MAX
+  return ageMs < limitMs ? { stage: 'switching', failover, findings } : undefined
+}
+
+function findFailure(status: NameserviceStatus, failover: Failover): Move | undefined {
+  const { verdict, findings } = status
+  if (verdict.severity === 'critical' || !isActive(status, failover.from)) return undefined
+  const signMs = failover.isOver
+    ? lastSignMs(failover)
+    : maxOf([failover, ...failover.actions].map(({ atMs }) => atMs))
+  const ageMs = status.atMs - signMs
+  if (ageMs >= ANSWER_AGE_MS_MAX || ageMs <= -AHEAD_MS_MAX) return undefined
+  return { stage: failover.isOver ? 'replaced' : 'failing', failover, findings }
+}
+
+function isUsualStep({ nameNodes }: NameserviceStatus, finding: Finding): boolean {
+  if (finding.rule !== 'not-ready') return SWITCHOVER_RULES.includes(finding.rule)
+  const { takeover } = nameNodes.find(({ id }) => isAbout(finding, 'namenode', id)) ?? {}
+  return takeover?.obstacles.every(({ kind }) => kind === 'election') === true
+}
+
+function isActive({ nameNodes }: NameserviceStatus, id: string | null): boolean {
+  return nameNodes.some(node => node.id === id && node.state === 'active')
+}
+
+function lastSignMs({ steps, atMs }: Failover): number {
+  return steps.at(-1)?.atMs ?? atMs
+}
