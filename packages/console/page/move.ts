@@ -52,7 +52,9 @@ function findSwitchover(status: NameserviceStatus, failover: Failover): Move | u
   if (next !== undefined) {
     const isRecent = ageMs < (failover.isOver ? SETTLES_MS_MAX : SWITCHOVER_MS_MAX)
     const isSettling = isRecent && findings.length < status.findings.length
-    return isSettling ? { stage: 'settling', failover: { ...failover, to: next.id }, findings } : undefined
+    return isSettling
+      ? { stage: 'settling', failover: { ...failover, to: next.id }, findings }
+      : undefined
   }
   const limitMs = failover.isOver ? ANSWER_AGE_MS_MAX : SWITCHOVER_MS_MAX
   return ageMs < limitMs ? { stage: 'switching', failover, findings } : undefined

@@ -22,9 +22,16 @@ interface Gap {
   untilAt: number
 }
 
-/** A controller takes the lock within this time after the end of a pause that has held it back. */
-export const AFTER_PAUSE_MS_MAX = 2000
+const AFTER_PAUSE_MS = 2000
 const GAPS_MAX = 100
+
+/**
+ * Returns how long before the first sign of a failover a pause may have ended that has held it back.
+ * A lock outlives a failed host by the session timeout, so that host has failed during the pause.
+ */
+export function afterPauseMs(sign: ControllerEvent | undefined): number {
+  return Math.max(AFTER_PAUSE_MS, (sign?.kind === 'lockAcquired' && sign.sessionTimeoutMs) || 0)
+}
 
 /** Follows one controller, to tell what may have kept it from getting the lock sooner. */
 export class LockWatch {
@@ -54,14 +61,15 @@ export class LockWatch {
     }
   }
 
-  /** True if a pause ended just before the time `at`. */
-  isJustResumed(at: number): boolean {
-    return at - this.#resumedAt <= AFTER_PAUSE_MS_MAX
+  /** True if a pause ended just before this event. */
+  isJustResumed(event: ControllerEvent): boolean {
+    return event.at - this.#resumedAt <= afterPauseMs(event)
   }
 
   /** Returns undefined if the lock may have been free for long, or the stored event does not say. */
-  before({ at, sessionTimeoutMs }: EventOf<'lockAcquired'>): BeforeLock | undefined {
-    if (!sessionTimeoutMs || !this.#isWaiting || this.isJustResumed(at)) return undefined
+  before(event: EventOf<'lockAcquired'>): BeforeLock | undefined {
+    const { at, sessionTimeoutMs } = event
+    if (!sessionTimeoutMs || !this.#isWaiting || this.isJustResumed(event)) return undefined
     let beganAt = at - sessionTimeoutMs
     let nextAt = at
     let disconnectedMs = 0

@@ -9,7 +9,7 @@ import { isLeaving, showsWasActive } from './outage-recorder.ts'
 import { joinPeriods, listEndedPauses, type PausePeriod } from './pause-periods.ts'
 import { listStalls, stallIn, withStalls } from './stalls.ts'
 import { Timeline } from './timeline.ts'
-import { AFTER_PAUSE_MS_MAX, LockWatch } from './lock-watch.ts'
+import { afterPauseMs, LockWatch } from './lock-watch.ts'
 import type { BeforeLock } from './lock-watch.ts'
 
 /**
@@ -166,7 +166,7 @@ function withPauses(
     if (withoutActive === undefined || endAt === undefined) return change
     // If the start is unknown, the first sign of the outage may follow the end of the pause.
     const isOpen = withoutActive.precision === 'least'
-    const startAt = endAt - withoutActive.durationMs - (isOpen ? AFTER_PAUSE_MS_MAX : 0)
+    const startAt = endAt - withoutActive.durationMs - (isOpen ? afterPauseMs(change.events[0]) : 0)
     const own = all
       .slice(firstAfter(startAt), firstAfter(endAt))
       .filter(({ knownTo, of }) => knownTo === to && [undefined, from, to].includes(of))
@@ -318,7 +318,7 @@ class ChangeFinder {
       : this.#forerunners.filter(before => at - before.at <= FORERUNNER_MS_MAX)
     const unseen = this.#unseen ?? (isConfirmation ? this.#reattached : undefined)
     const beforeLock = event.kind === 'lockAcquired' ? watch.before(event) : undefined
-    const isAfterPause = (kind === 'lockAcquired' || isConfirmation) && watch.isJustResumed(at)
+    const isAfterPause = (kind === 'lockAcquired' || isConfirmation) && watch.isJustResumed(event)
     this.#draft = { from: this.#active, unseen, events, beforeLock, isAfterPause }
     this.#signs = new ChangeSigns(this.#active)
     for (const earlier of events) this.#signs.take(earlier)
