@@ -14,12 +14,16 @@ import { BATON } from '../../../support/paths.ts'
 /* Tests the page of `baton console` in Chromium, with a real cluster. */
 
 const teardown = new Teardown()
-let rig: Rig
-let url = ''
 let browser
 beforeAll(async () => {
+  browser = await startChromium()
+  teardown.add(() => browser.close())
+})
+afterAll(() => teardown.run())
+
+async function startCluster() {
   // The session timeout is so long that no session expires, even on a busy machine.
-  rig = await Rig.start('console', { core: { 'ha.zookeeper.session-timeout.ms': '20000' } })
+  const rig = await Rig.start('console', { core: { 'ha.zookeeper.session-timeout.ms': '20000' } })
   teardown.add(() => rig.stop())
   const server = teardown.start({
     name: 'console',
@@ -28,13 +32,11 @@ beforeAll(async () => {
     env: { HADOOP_CONF_DIR: rig.conf },
   })
   const found = () => /http:\S+/.exec(server.log)?.[0]
-  url = await until('the console listens', found, { watch: [server] })
-  browser = await startChromium()
-  teardown.add(() => browser.close())
-})
-afterAll(() => teardown.run())
+  return { rig, url: await until('the console listens', found, { watch: [server] }) }
+}
 
 test('the console page shows a failover live, and then lists it with its cause', async () => {
+  const { rig, url } = await startCluster()
   const page = await browser.newPage()
   const complaints: string[] = []
   page.on('console', message => complaints.push(message.text()))
