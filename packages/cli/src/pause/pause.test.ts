@@ -101,7 +101,9 @@ test.each([
 })
 
 test('baton pause shortens a long reason with a warning, and keeps its line breaks', async () => {
-  const sent = vi.spyOn(ControlClient.prototype, 'pause').mockResolvedValue(reporting())
+  const answer = reporting()
+  Object.assign(answer.value, { nameNode: { reported: 'active' } })
+  const sent = vi.spyOn(ControlClient.prototype, 'pause').mockResolvedValue(answer)
   const result = await run([...CONFIGURATION, 'pause', '--reason', `disks\n${'x'.repeat(600)}`])
   expect(result).toMatchObject({ rc: 0, stderr: expect.stringContaining('longer than 500') })
   expect(sent.mock.calls[0][1].reason).toBe(`disks\n${'x'.repeat(493)}…`)

@@ -61,7 +61,7 @@ test('a browser that connects to the console gets the failover history, but no o
     feed.join(late)()
     expect(late.shown).toEqual(['history {"problems":[],"failovers":[]}'])
     expect(await feed.now()).toBe(
-      '{"nameservices":[{"number":2,"nameNodes":[{"state":"active"}]}],' +
+      '{"nameservices":[{"number":2,"nameNodes":[{"state":"active"}],"findings":[]}],' +
         '"history":{"problems":[],"failovers":[]}}',
     )
   }))

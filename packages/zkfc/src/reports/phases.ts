@@ -151,7 +151,9 @@ export function describePhases(change: RoleChange): string | undefined {
   for (const { name, durationMs } of phases) {
     sums.set(words[name], (sums.get(words[name]) ?? 0) + durationMs)
   }
-  const [[first] = [''], ...later] = sums
+  const [[first] = [''], ...rest] = sums
+  // A phase takes no time of its own if it lies within a pause.
+  const later = rest.filter(([name, ms]) => Math.round(ms) > 0 || name === words.activated)
   const laterMs = later.reduce((sum, [, ms]) => sum + Math.round(ms), 0)
   const parts = [
     `${first.charAt(0).toUpperCase()}${first.slice(1)} took ${describeFirstPhase(outage, laterMs)}`,
