@@ -22,6 +22,11 @@ export interface Clock {
    */
   afterTurn(run: () => void): void
   /**
+   * Is like `afterTurn`, but first lets the process accept waiting connections for a short time. A
+   * simulation does not need it, because its connections arrive without a backlog.
+   */
+  readonly afterAccepts?: (run: () => void) => void
+  /**
    * The time that each `TimeShare` gets in a turn, if it is not the default. Simulated code takes
    * no time, so a simulation sets this to 0 to imitate a busy process, in which every job waits.
    */

@@ -6,7 +6,7 @@ export interface Network {
   listen(
     address: Address,
     onConnection: (connection: Connection) => void,
-    options?: SocketOptions,
+    options?: ListenOptions,
   ): Promise<Listener>
   /**
    * Opens a connection. Rejects with a `NetworkError`, whose code is `ETIMEDOUT` after `timeoutMs`.
@@ -82,6 +82,14 @@ export interface SocketOptions {
   readonly keepAlive?: boolean | undefined
 }
 
+export interface ListenOptions extends SocketOptions {
+  /**
+   * How many connections may wait to be accepted. The default is 511, and the kernel lowers the
+   * number to `net.core.somaxconn`. A client beyond it tries again after 1, 3 and 7 s.
+   */
+  readonly backlog?: number | undefined
+}
+
 export interface ConnectOptions extends SocketOptions {
   readonly timeoutMs: number
   /**
@@ -118,6 +126,8 @@ export interface Connection {
   readonly local: Address
   /** The peer's verified certificate (DER). Undefined without TLS. */
   readonly peerCertificate?: Uint8Array | undefined
+  /** True with TLS. The queue then holds an encrypted copy of the bytes that were sent. */
+  readonly isEncrypted?: boolean
   /**
    * Queues `bytes` for sending and takes ownership of the buffer. Returns false if the queue is
    * above its high-water mark; wait for `onDrain` before sending more. Bytes sent after the

@@ -4,13 +4,14 @@
  * in which they were given, and at once while there is time. A job is never interrupted.
  *
  * The time is elapsed time, so the limit also holds in a process that gets only a part of a core.
+ * While new connections wait, several turns count as one: see `node/accept-turns.ts`.
  */
 import type { Clock } from './clock.ts'
 import { Fifo } from './fifo.ts'
 
 const SHARE_MS = 5
 
-type ShareClock = Pick<Clock, 'now' | 'afterTurn' | 'shareMs'>
+type ShareClock = Pick<Clock, 'now' | 'afterTurn' | 'afterAccepts' | 'shareMs'>
 
 export class TimeShare {
   readonly #clock: ShareClock
@@ -37,6 +38,11 @@ export class TimeShare {
   /** True if no job runs or waits. */
   get isIdle(): boolean {
     return !this.#isRunning && this.#waiting.length === 0
+  }
+
+  /** True if a job waits for its time. */
+  get hasWaitingJobs(): boolean {
+    return this.#waiting.length > 0
   }
 
   /** The time at which the running job began, if there is one. It is cheaper than the clock. */
@@ -68,7 +74,9 @@ export class TimeShare {
   #renewAfterTurn(): void {
     if (this.#isRenewalDue) return
     this.#isRenewalDue = true
-    this.#clock.afterTurn(() => this.#renew())
+    const renew = (): void => this.#renew()
+    if (this.#clock.afterAccepts === undefined) this.#clock.afterTurn(renew)
+    else this.#clock.afterAccepts(renew)
   }
 
   #renew(): void {

@@ -8,10 +8,17 @@
  *
  * On a machine without IPv6, only IPv4 is used.
  */
-import { createServer, type Server, type ServerOpts, type Socket } from 'node:net'
+import {
+  createServer,
+  type ListenOptions,
+  type Server,
+  type ServerOpts,
+  type Socket,
+} from 'node:net'
 import { formatAddress, preferredIp, type Address } from '../address.ts'
 import type { Logger } from '../logger.ts'
 import { NetworkError } from '../network.ts'
+import { acceptTurns } from './node-clock.ts'
 import { leavesFiles, openFilesMax } from './open-files.ts'
 import { Refusals } from './refusals.ts'
 
@@ -30,6 +37,7 @@ interface Options {
   readonly logger: Logger
   readonly resolve: (host: string) => Promise<readonly string[]>
   readonly sockets: ServerOpts
+  readonly backlog?: number | undefined
   readonly onConnection: (socket: Socket) => void
 }
 
@@ -73,6 +81,7 @@ function acceptor(address: Address, { logger, onConnection }: Options): (socket:
     )
   })
   return socket => {
+    acceptTurns.onAccepted()
     if (leavesFiles(socket)) return onConnection(socket)
     refusals.add()
     socket.on('error', () => {}) // Errors of a refused socket do not matter.
@@ -102,13 +111,13 @@ interface Listening {
 async function listenAtEach(
   hosts: readonly (string | undefined)[],
   address: Address,
-  { sockets, accept, logger, servers }: Options & Listening,
+  { sockets, backlog, accept, logger, servers }: Options & Listening,
 ): Promise<void> {
   let absent: NetworkError | undefined
   for (const host of hosts) {
     const server = createServer(sockets, accept)
     try {
-      await listen(server, { host, port: portOf(servers[0]) ?? address.port })
+      await listen(server, { host, port: portOf(servers[0]) ?? address.port, backlog })
     } catch (error) {
       const failure = networkError(error as Error, { ...address, host: host ?? address.host })
       if (!ABSENT.has(failure.code)) throw failure
@@ -126,13 +135,10 @@ async function listenAtEach(
   if (servers.length === 0 && absent !== undefined) throw absent
 }
 
-function listen(
-  server: Server,
-  { host, port }: { readonly host: string | undefined; readonly port: number },
-): Promise<void> {
+function listen(server: Server, options: ListenOptions): Promise<void> {
   return new Promise((resolve, reject) => {
     server.once('error', reject)
-    server.listen({ ...(host !== undefined && { host }), port, exclusive: true }, () => {
+    server.listen({ ...options, exclusive: true }, () => {
       server.off('error', reject)
       resolve()
     })

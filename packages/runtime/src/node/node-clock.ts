@@ -1,6 +1,7 @@
 import { performance } from 'node:perf_hooks'
 import type { Cancel, Clock } from '../clock.ts'
 import { INT32_MS_MAX } from '../durations.ts'
+import { AcceptTurns } from './accept-turns.ts'
 
 /**
  * Calls `run` after at least `delayMs`. Node's timers count whole milliseconds and may fire up to 1
@@ -43,4 +44,8 @@ export const nodeClock: Clock = {
   after,
   every,
   afterTurn: run => void setImmediate(run),
+  afterAccepts: run => acceptTurns.after(run),
 }
+
+/** All ports of a process share its event loop, and so they share this object. */
+export const acceptTurns = new AcceptTurns(nodeClock)

@@ -20,6 +20,8 @@ import { SEND_MARK_BYTES, SEND_QUEUE_BYTES_MAX, SEND_QUEUE_REASON } from '../sen
  * the socket. Larger amounts are written without copying, with one vectored write (writev).
  */
 const COALESCE_BYTES_MAX = 128 * 1024
+/** Buffers above this average size are not copied either, because many connections may share them. */
+const COALESCED_CHUNK_BYTES_MAX = 4 * 1024
 /**
  * After `close`, the socket stays open for at most this long, to send its queued bytes and to
  * receive the peer's FIN.
@@ -86,6 +88,10 @@ export class NodeConnection implements Connection {
     if (cause !== undefined) this.#deliver(cause)
   }
 
+  get isEncrypted(): boolean {
+    return this.#socket instanceof TLSSocket
+  }
+
   get queuedBytes(): number {
     return this.#pendingBytes + this.#socket.writableLength
   }
@@ -146,7 +152,7 @@ export class NodeConnection implements Connection {
     const written = this.#drainDue ? this.#written : undefined
     if (chunks.length === 1) {
       this.#socket.write(first, written)
-    } else if (bytes <= COALESCE_BYTES_MAX) {
+    } else if (bytes <= Math.min(COALESCE_BYTES_MAX, chunks.length * COALESCED_CHUNK_BYTES_MAX)) {
       this.#socket.write(Buffer.concat(chunks, bytes), written)
     } else {
       this.#socket.cork()

@@ -5,7 +5,7 @@ import { HostNames } from '../host-names.ts'
 import { ipv6Groups, isLoopback } from '../ip-literal.ts'
 import { silentLogger, type Logger } from '../logger.ts'
 import { NetworkError } from '../network.ts'
-import type { Connection, ConnectOptions, Listener, Network } from '../network.ts'
+import type { Connection, ConnectOptions, Listener, ListenOptions, Network } from '../network.ts'
 import type { ResolveOptions, SecuredOptions, SlowLookup, SocketOptions } from '../network.ts'
 import { RepeatedWarnings } from '../repeated-warnings.ts'
 import type { TlsSource } from '../tls.ts'
@@ -58,7 +58,7 @@ export class NodeNetwork implements Network {
   async listen(
     address: Address,
     onConnection: (connection: Connection) => void,
-    options: SocketOptions = {},
+    options: ListenOptions = {},
   ): Promise<Listener> {
     const onAccepted = (socket: Socket): void => {
       const remote = { host: plainAddress(socket.remoteAddress), port: socket.remotePort ?? 0 }
@@ -68,6 +68,7 @@ export class NodeNetwork implements Network {
       logger: this.#logger,
       resolve: host => this.resolve(host),
       sockets: { ...socketSettings(options), pauseOnConnect: true },
+      backlog: options.backlog,
       onConnection: this.#acceptor(address, onAccepted),
     })
     return {

@@ -10,6 +10,7 @@ import { checkServerIdentity, connect } from 'node:tls'
 import type { PeerCertificate, SecureContext, TLSSocket } from 'node:tls'
 import type { Network } from '../network.ts'
 import type { TlsOptions, TlsSource } from '../tls.ts'
+import { acceptTurns } from './node-clock.ts'
 import { makeSecureContext } from './secure-context.ts'
 import { serveTls } from './tls-internals.ts'
 import { findTrustError } from './trust-store.ts'
@@ -157,6 +158,7 @@ export class TlsAcceptor {
   }
 
   #secureNext(): void {
+    acceptTurns.onAccepted()
     const sockets = this.#waiting.splice(-HANDSHAKES_IN_A_TURN)
     if (this.#waiting.length > 0) setImmediate(() => this.#secureNext())
     for (const socket of sockets) if (!socket.destroyed) this.#secure(socket, this.#host.tls())

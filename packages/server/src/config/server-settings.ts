@@ -76,7 +76,10 @@ export const SERVER_KEYS = {
       maxSessionTimeoutMs: row('maxSessionTimeout', parsedInt(-1, 'ms'), -1),
       /** The limit of connections per client IP address. 0 means no limit. */
       maxClientCnxns: row('maxClientCnxns', parsedInt(), 60),
-      clientPortListenBacklog: row('clientPortListenBacklog', parsedInt(-1), -1),
+      clientPortListenBacklog: noted(
+        row('clientPortListenBacklog', parsedInt(-1), -1),
+        'If unset, the backlog is `net.core.somaxconn` instead of 50',
+      ),
       snapRetainCount: row('autopurge.snapRetainCount', parsedInt(), 3),
       /**
        * The interval between purges of old snapshots and txn logs. With 0, they are never purged.
