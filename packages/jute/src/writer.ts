@@ -69,6 +69,16 @@ export class Writer {
     this.buffer.set(value, at)
   }
 
+  /** Is like `raw`, for bytes that never change. A subclass may keep them instead of a copy. */
+  constant(value: Uint8Array): void {
+    this.raw(value)
+  }
+
+  /** The number of bytes written. It exceeds `offset` if a subclass has kept constant bytes. */
+  get length(): number {
+    return this.offset
+  }
+
   /** Returns the written bytes without copying them. The writer must not be used afterwards. */
   finish(): Buffer {
     return this.buffer.subarray(0, this.offset)

@@ -135,12 +135,16 @@ test('a burst of large reads waits for slow readers instead of disconnecting the
   withServer(
     async world => {
       const [writer, ...readers] = await Promise.all(times(31, () => world.session()))
-      await writer.call(OpCode.setData, setData('/', MEGABYTE))
+      // Each reply has another value, so that the replies share no memory.
+      for (let at = 0; at < 3 * readers.length; at++) {
+        await writer.call(OpCode.create, create(`/value-${at}`))
+        await writer.call(OpCode.setData, setData(`/value-${at}`, MEGABYTE))
+      }
       for (const [at, reader] of readers.entries()) {
         reader.connection.pause()
         sendAll(reader, [
           [OpCode.create, create(`/${at}`)],
-          ...times(3, () => [OpCode.getData, read('/')]),
+          ...times(3, nth => [OpCode.getData, read(`/value-${3 * at + nth}`)]),
         ])
       }
       await world.sleep(1000)

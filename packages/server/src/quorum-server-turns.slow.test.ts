@@ -1,7 +1,8 @@
 /** Tests that every request gets its turn: each limit has a modest client beside the heavy ones. */
 import { decode, encode, ErrorCode, MultiRequest, OpCode } from '@baton/jute'
-import { StatResponse, GetChildrenResponse } from '@baton/jute'
-import { expect, test } from 'vitest'
+import { GetChildrenResponse, GetDataResponse, StatResponse } from '@baton/jute'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { ReplyWriter } from './core/requests/reply-writer.ts'
 import { aFollower, withEnsemble } from '../test/support/ensemble-world.ts'
 import { create, path, read, setData } from '../test/support/pipeline-world.ts'
 
@@ -37,9 +38,9 @@ async function createZnodes(world, sid): Promise<void> {
   await world.until('the list exists', 10_000, async () => client.pendingCount === 1100)
 }
 
-function stall(reader): void {
+function stall(reader, path = '/large'): void {
   reader.connection.pause()
-  times(4, () => reader.send(OpCode.getData, read('/large')))
+  times(4, () => reader.send(OpCode.getData, read(path)))
 }
 
 async function keepInFlight(client, count, request): Promise<void> {
@@ -220,7 +221,11 @@ test('when stalled readers hold half of the memory for output, large reads take 
       const leader = await world.leader()
       await createZnodes(world, leader)
       const [reader, ...stalled] = await sessions(world, leader, 61)
-      for (const client of stalled) stall(client)
+      for (const at of stalled.keys()) {
+        await reader.call(OpCode.create, create(`/${at}`))
+        await reader.call(OpCode.setData, setData(`/${at}`, 'x'.repeat(1_000_000)))
+      }
+      for (const [at, client] of stalled.entries()) stall(client, `/${at}`)
       await world.sleep(100)
       await expectAnswers(world, reader, 50, SMALL_READS)
       reader.send(...LARGE_READS['a large multiRead'])
@@ -230,3 +235,53 @@ test('when stalled readers hold half of the memory for output, large reads take 
     },
     { config: 'maxClientCnxns=0\nbaton.server.outputQueueBytesMax=9000000' },
   ))
+
+test('stalled readers of one value share its memory, delay nobody, and later get the value that they had read', () =>
+  withEnsemble(
+    async world => {
+      const leader = await world.leader()
+      await createZnodes(world, leader)
+      const [other, ...stalled] = await sessions(world, leader, 31)
+      for (const client of stalled) stall(client)
+      await world.sleep(100)
+      await expectAnswers(world, other, 50, { ...SMALL_READS, ...LARGE_READS })
+      await other.call(OpCode.setData, setData('/large', 'y'.repeat(1_000_000)))
+      for (const client of stalled) {
+        client.connection.resume()
+        for (let count = 0; count < 4; count++) {
+          const { data, stat } = decode(GetDataResponse, (await client.reply()).body)
+          const expected = Buffer.alloc(1_000_000, stat.version === 1 ? 'x' : 'y')
+          expect(expected.equals(data)).toBe(true)
+        }
+      }
+    },
+    // The limit for all clients together has room for eight copies of the value.
+    { config: 'maxClientCnxns=0\nbaton.server.outputQueueBytesMax=1048576' },
+  ))
+
+test('on a busy server, a small read does not wait for the large reads of other clients', async () => {
+  // Each turn takes 20 ms, and one large reply uses up a share of it.
+  let spentMs = 0
+  const clock = clock => ({
+    ...clock,
+    now: () => clock.now() + spentMs,
+    afterTurn: run => void clock.after(20, run),
+  })
+  const { constant } = ReplyWriter.prototype
+  const spy = vi.spyOn(ReplyWriter.prototype, 'constant').mockImplementation(function (bytes) {
+    spentMs += 5
+    constant.call(this, bytes)
+  })
+  onTestFinished(() => spy.mockRestore())
+  await withEnsemble(
+    async world => {
+      const [other, ...readers] = await sessions(world, await world.leader(), 31)
+      await other.call(OpCode.setData, setData('/', 'x'.repeat(100_000)))
+      for (const reader of readers) void keepInFlight(reader, 4, [OpCode.getData, read('/')])
+      await world.sleep(50)
+      await expectAnswers(world, other, 50, { small: [OpCode.exists, read('/')] })
+      expect(spentMs).toBeGreaterThan(0)
+    },
+    { config: 'maxClientCnxns=0', clock },
+  )
+})

@@ -155,14 +155,14 @@ test('if the unread output of all clients together exceeds its limit, the client
   withServer(
     async world => {
       const writer = await world.session()
-      for (const [path, bytes] of Object.entries({ '/small': 700_000, '/large': 1_000_000 })) {
-        await writer.call(OpCode.create, create(path, 0))
-        await writer.call(OpCode.setData, setData(path, 'x'.repeat(bytes)))
-      }
+      const sizes = { '/small': 700_000, '/large': 1_000_000 }
+      for (const path of Object.keys(sizes)) await writer.call(OpCode.create, create(path, 0))
       // The oldest and the newest clients read the small znode, so their age cannot protect them.
       const paths = Array.from({ length: 30 }, (_, n) => (n < 5 || n >= 25 ? '/small' : '/large'))
       const readers = []
       for (const path of paths) {
+        // Replies would share a value that has not changed.
+        await writer.call(OpCode.setData, setData(path, 'x'.repeat(sizes[path])))
         const reader = await world.session({ timeoutMs: 20_000 })
         reader.connection.pause()
         // The client's kernel takes the first reply. The second stays in the server's queue.
@@ -178,8 +178,8 @@ test('if the unread output of all clients together exceeds its limit, the client
         await reader.replyOrEnd()
         if ((await reader.replyOrEnd()) !== undefined) answered[path]++
       }
-      // The limit of 8 MiB has room for the ten small replies and five large ones.
-      expect(answered).toEqual({ '/small': 10, '/large': 5 })
+      // The limit of 8 MiB has room for the ten small values and one large one.
+      expect(answered).toEqual({ '/small': 10, '/large': 1 })
     },
     { config: 'baton.server.outputQueueBytesMax=1048576\n' },
   ))

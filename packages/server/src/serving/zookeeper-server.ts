@@ -346,7 +346,6 @@ export class ZooKeeperServer implements Deliveries {
   endTurn(): void {
     if (this.role !== undefined) this.#pipeline.resumeThrottled(this.#time().nowMs)
     this.#writes.advance()
-    this.#largeReads.advance()
     this.#factory.resumeWaiting()
     this.#flush()
   }
@@ -633,8 +632,8 @@ export class ZooKeeperServer implements Deliveries {
   /** A request waits for its own client and session first, and only then joins a line. */
   #obstacleTo(cnxn: ServerCnxn, payload: Buffer): Obstacle | WaitingLine | undefined {
     if (payload.length < REQUEST_BYTES_MIN) return undefined
-    const { unread } = this.#factory
-    if (unread.isBehind(cnxn)) return unread.isBehind.bind(unread, cnxn)
+    const ownOutput = this.#factory.unread.obstacleFor(cnxn)
+    if (ownOutput !== undefined) return ownOutput
     const type = payload.readInt32BE(4)
     const kind = operationOf(type)?.kind
     if (kind === 'write' || kind === 'sync') {
@@ -644,12 +643,24 @@ export class ZooKeeperServer implements Deliveries {
     }
     if (cnxn.isClientGone) return undefined
     const obstacle = this.#pipeline.obstacleToRead(cnxn, payload)
-    if (obstacle !== undefined || !this.#largeReads.mustJoin) return obstacle
+    if (obstacle !== undefined || !this.#largeReadsTakeTurns) return obstacle
     return hasLargeReply(this.tree, payload) ? this.#largeReads : undefined
+  }
+
+  /**
+   * When time is short, large reads move to their own line, so that small requests need not wait
+   * behind thousands of them. Reads are examined for that only while the server sends large output.
+   */
+  get #largeReadsTakeTurns(): boolean {
+    if (this.#largeReads.mustJoin) return true
+    return (
+      this.#requestTime.hasWaitingJobs && this.#factory.unread.hasLargeOutput(this.#time().nowMs)
+    )
   }
 
   /** Sends the buffered output, and tells `ServerDriver` to process the submitted requests. */
   #flush(): void {
+    this.#largeReads.advance()
     this.#turn = undefined
     this.#factory.flush()
     this.#options.onTurnEnd()

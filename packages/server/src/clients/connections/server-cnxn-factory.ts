@@ -40,6 +40,8 @@ export interface FactoryOptions {
 
 /** If more connections than this have output, as when many watches fire, they share the time. */
 const FLUSHED_AT_ONCE_MAX = 64
+/** All clients of a lost server return at once, so the backlog is as long as the kernel allows. */
+const DEFAULT_BACKLOG = 65_535
 const REFUSED = 'a connection was refused'
 const ENDED = 'a connection was closed'
 
@@ -73,14 +75,14 @@ export class ServerCnxnFactory {
     this.unread = new UnreadOutput({
       clock: options.clock,
       cnxnBytesMax: options.config.outputQueueBytesMax,
-      cnxns: () => this.#cnxns.keys(),
+      onCaughtUp: cnxn => this.#host.onWaiting(cnxn),
       onMeasured: options.onOutputMeasured,
     })
     this.#host = {
       ...options.host,
       onRejected: (cnxn, reason, fields) => this.#onRejected(cnxn, reason, fields),
       onOutput: cnxn => void this.#dirty.push(cnxn),
-      onSent: cnxn => this.unread.onSent(cnxn),
+      onSent: (cnxn, output) => this.unread.onSent(cnxn, output),
       onWaiting: cnxn => {
         // A connection that was served goes to the end of the line.
         this.#waiting.delete(cnxn)
@@ -129,7 +131,8 @@ export class ServerCnxnFactory {
     isSecure: boolean,
   ): Promise<readonly [Listener, ...Listener[]]> {
     const onConnection = (link: Connection): void => this.#onConnection(link, isSecure)
-    const socket = { keepAlive: this.#options.config.clientTcpKeepAlive }
+    const { clientTcpKeepAlive: keepAlive, clientPortListenBacklog: backlog } = this.#options.config
+    const socket = { keepAlive, backlog: backlog > 0 ? backlog : DEFAULT_BACKLOG }
     const listen = (at: Address): Promise<Listener> =>
       listenAtName(this.#options, at, () => network.listen(at, onConnection, socket))
     const first = await listen(address)
@@ -218,12 +221,15 @@ export class ServerCnxnFactory {
     }
   }
 
-  /** Resumes each connection that no longer has to wait. */
+  /**
+   * Resumes each connection that no longer has to wait. A connection that waits for its own client
+   * leaves the list until the client has caught up, so that it costs the other clients nothing.
+   */
   resumeWaiting(): void {
     if (this.#waiting.size === 0) return
     for (const cnxn of [...this.#waiting]) {
       cnxn.resume()
-      if (!cnxn.isWaiting) this.#waiting.delete(cnxn)
+      if (!cnxn.isWaiting || cnxn.isFull || this.unread.holds(cnxn)) this.#waiting.delete(cnxn)
     }
   }
 

@@ -31,6 +31,7 @@ import { ipId, permits, type AclRules } from '../../core/tree/acl.ts'
 import type { Session } from '../../core/tree/session-tracker.ts'
 import type { WatchEvent } from '../../core/tree/watch-manager.ts'
 import { LARGE_BYTES } from '../../core/requests/large-reads.ts'
+import { ReplyWriter } from '../../core/requests/reply-writer.ts'
 import type { Obstacle } from '../../core/requests/request-pipeline.ts'
 import type { ClientCnxn, SessionQueue } from '../../core/requests/request.ts'
 import { detectForeignProtocol, detectFourLetterWord } from '../../core/clients/first-bytes.ts'
@@ -75,7 +76,7 @@ export interface CnxnHost {
   obstacleTo(cnxn: ServerCnxn, payload: Buffer): Obstacle | WaitingLine | undefined
   /**
    * Is called when the connection begins to wait, and again whenever it has processed some requests
-   * and still waits. The server must call `resume` on the connection after it has sent replies.
+   * or its client has caught up. The server must call `resume` on it after it has sent replies.
    */
   onWaiting(cnxn: ServerCnxn): void
   /** Is called when the connection has output to flush at the end of this event loop iteration. */
@@ -84,8 +85,8 @@ export interface CnxnHost {
   onHeld(cnxn: ServerCnxn): void
   /** Is called after the connection has processed a batch of input. */
   onTurnEnd(): void
-  /** Is called after output has been passed to the socket. */
-  onSent(cnxn: ServerCnxn): void
+  /** Is called after output has been passed to the socket. With TLS, the socket has a copy instead. */
+  onSent(cnxn: ServerCnxn, output: ReplyWriter | undefined): void
   /** Returns the zxid of the last txn applied to the tree. */
   lastZxid(): number
   /** Returns the time at which the current batch of input began. It is cheaper than the clock. */
@@ -132,8 +133,8 @@ export class ServerCnxn implements ClientCnxn {
    */
   readOnlyByte = false
   statistics = new CnxnStatistics()
-  /** The number of output bytes that the client had not yet read when they were last measured. */
-  unreadBytes = 0
+  /** The number of bytes of replies and events that have been passed to the socket. */
+  sentBytes = 0
   /** The time at which this connection last sent more than `LARGE_BYTES` at once. */
   largeOutputAtMs = Number.NEGATIVE_INFINITY
   /** True once the client has disconnected. Its last requests may still be processed. */
@@ -148,9 +149,11 @@ export class ServerCnxn implements ClientCnxn {
    * buffer has space again.
    */
   #pieces: Iterator<string> | undefined
-  #output: Writer | undefined
+  #output: ReplyWriter | undefined
   #outputSizeHint = OUTPUT_BYTES_MIN
+  /** The output's `offset` and `length` where the current reply begins. */
   #replyAt = 0
+  #lengthBeforeReply = 0
   /**
    * The bytes of watch events that were queued since the socket's send buffer last had space. If
    * they exceed `outputQueueBytesMax`, the client is disconnected for not reading.
@@ -336,7 +339,7 @@ export class ServerCnxn implements ClientCnxn {
   }
 
   get pendingBytes(): number {
-    return this.#input.pendingBytes + (this.#output?.offset ?? 0)
+    return this.#input.pendingBytes + (this.#output?.length ?? 0)
   }
 
   /** Counts the requests that are buffered and not yet decoded. */
@@ -489,12 +492,18 @@ export class ServerCnxn implements ClientCnxn {
     return this.isWaiting && this.#isPaused && !this.#full && !this.isClientGone
   }
 
+  /** True if the socket's buffer is full. The connection continues by itself when there is room. */
+  get isFull(): boolean {
+    return this.#full
+  }
+
   #onDrain(): void {
     const pieces = this.#pieces
     this.#pieces = undefined
     if (pieces !== undefined) return this.#answerInPieces(pieces)
     this.#full = false
     this.#eventBytes = 0
+    this.#host.onWaiting(this)
     this.resume()
     this.#host.onTurnEnd()
   }
@@ -532,15 +541,16 @@ export class ServerCnxn implements ClientCnxn {
     this.#host.onSessionCreated(this)
   }
 
-  #writer(): Writer {
+  #writer(): ReplyWriter {
     if (this.#output !== undefined) return this.#output
     this.#host.onOutput(this)
-    return (this.#output = new Writer(this.#outputSizeHint))
+    return (this.#output = new ReplyWriter(this.#outputSizeHint))
   }
 
   beginReply(xid: number, zxid: number): Writer {
     const writer = this.#writer()
     this.#replyAt = writer.offset
+    this.#lengthBeforeReply = writer.length
     writer.int(0)
     writer.int(xid)
     writer.long(zxid)
@@ -554,11 +564,11 @@ export class ServerCnxn implements ClientCnxn {
     if (writer === undefined) return
     const at = this.#replyAt
     if (error !== 0) {
-      if (!hasBody) writer.offset = at + REPLY_HEADER_BYTES
+      if (!hasBody) writer.discardAfter(at + REPLY_HEADER_BYTES)
       writer.buffer.writeInt32BE(error, at + ERR_OFFSET)
       this.#host.metrics.onError(error)
     }
-    const bytes = writer.offset - at - 4
+    const bytes = writer.length - this.#lengthBeforeReply - LENGTH_BYTES
     writer.buffer.writeInt32BE(bytes, at)
     this.statistics.sentCount++
     this.#host.metrics.onResponse(bytes)
@@ -566,8 +576,8 @@ export class ServerCnxn implements ClientCnxn {
   }
 
   /** Sends large output at once, so that its time and its memory count toward the limits. */
-  #flushIfLarge({ offset }: Writer): void {
-    if (offset <= LARGE_BYTES || this.#held) return
+  #flushIfLarge({ length }: Writer): void {
+    if (length <= LARGE_BYTES || this.#held) return
     this.largeOutputAtMs = this.#host.clock.now()
     this.#framesLeft = 0
     this.flush(true)
@@ -596,13 +606,14 @@ export class ServerCnxn implements ClientCnxn {
   flush(isUrgent = false): void {
     const output = this.#output
     if (output === undefined) return
-    if (this.#held && this.#phase !== 'closed') return this.#holdOutput(output.offset)
+    if (this.#held && this.#phase !== 'closed') return this.#holdOutput(output.length)
     this.#output = undefined
     if (this.#phase === 'closed' || this.isClientGone) return
     const isLarge = output.offset > LARGE_BYTES
     this.#outputSizeHint = isLarge ? OUTPUT_BYTES_MIN : Math.max(OUTPUT_BYTES_MIN, output.offset)
-    const isTaken = this.#connection.send(output.finish(), isUrgent)
-    this.#host.onSent(this)
+    const isTaken = output.sendTo(this.#connection, isUrgent)
+    this.sentBytes += output.length
+    this.#host.onSent(this, this.#connection.isEncrypted === true ? undefined : output)
     if (isTaken) {
       this.#eventBytes = 0
       return

@@ -70,12 +70,12 @@ export class FinalRequestProcessor {
     // The reply to a ping always has the special ping xid, whatever the request had.
     const replyXid = type === OpCode.ping ? Xid.ping : xid
     const writer = cnxn.beginReply(replyXid, this.tree.lastProcessedZxid)
-    const bodyAt = writer.offset
+    const bodyAt = writer.length
     const code =
       catchUpCode === ErrorCode.ok
         ? guarded(() => operation.answer(this, cnxn, reader, writer, rights))
         : catchUpCode
-    if (code === ErrorCode.ok) this.#onRead?.(type, payload, writer.offset - bodyAt)
+    if (code === ErrorCode.ok) this.#onRead?.(type, payload, writer.length - bodyAt)
     cnxn.endReply(code)
   }
 

@@ -1,7 +1,8 @@
 /** Predicts whether a read takes much time or memory, before it is answered. */
-import { decodeIfValid, MultiRequest, OpCode, PathAndWatchRequest, Writer } from '@baton/jute'
+import { decodeIfValid, MultiRequest, OpCode, PathAndWatchRequest } from '@baton/jute'
 import type { DataTree } from '../tree/data-tree.ts'
 import type { Znode } from '../tree/znode.ts'
+import { ReplyWriter } from './reply-writer.ts'
 import { bodyOf } from './request.ts'
 
 /** A request or a reply of more than this size is large. */
@@ -48,9 +49,9 @@ export function hasLargeReply(tree: DataTree, payload: Buffer): boolean {
 function contentBytes(type: number, node: Znode | undefined): number {
   if (node === undefined) return 0
   if (type === OpCode.getData) return node.dataLength
-  const writer = new Writer()
+  const writer = new ReplyWriter()
   node.writeChildren(writer)
-  return writer.offset
+  return writer.length
 }
 
 function znodeOf(tree: DataTree, payload: Buffer): Znode | undefined {

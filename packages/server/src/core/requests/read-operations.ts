@@ -190,9 +190,9 @@ export const multiRead: Answer = (context, cnxn, reader, writer, rights) => {
     }
     writeMultiHeader(writer, part.type, ErrorCode.ok)
     if (part.type === OpCode.getChildren) {
-      const start = writer.offset
+      const start = writer.length
       node.writeChildren(writer)
-      bytes += writer.offset - start
+      bytes += writer.length - start
     } else {
       node.writeData(writer)
       node.writeStat(writer)

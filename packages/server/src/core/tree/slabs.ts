@@ -8,7 +8,7 @@
  */
 const SLAB_BYTES = 64 * 1024
 /** A znode record above this size gets its own slab (block of memory) instead of sharing one. */
-const SHARED_RECORD_BYTES_MAX = 8 * 1024
+export const SHARED_RECORD_BYTES_MAX = 8 * 1024
 
 export class Slab {
   readonly buffer: Buffer
@@ -17,6 +17,8 @@ export class Slab {
   usedBytes = 0
   liveBytes = 0
   isSparse = false
+  /** True if a reply may refer to the data of the slab's only record, which must then not change. */
+  isLent = false
 
   constructor(length: number) {
     this.buffer = Buffer.allocUnsafeSlow(length)

@@ -11,6 +11,7 @@ import { computeRecordCrc } from './digest.ts'
 import { baseName } from './path.ts'
 import { ACL_BYTES, copy, dataAt, getLong, LENGTH_BYTES, LOOPED_BYTES_MAX } from './znode-record.ts'
 import { setLong, STAT_PERSISTED_BYTES, statAt, StatOffset, writeData } from './znode-record.ts'
+import { SHARED_RECORD_BYTES_MAX } from './slabs.ts'
 import type { Bytes } from './znode-record.ts'
 import { Column } from './znode-rows.ts'
 import type { ZnodeStore } from './znode-store.ts'
@@ -197,14 +198,14 @@ export class Znode {
     setLong(this.#slab.view, this.#acl, id)
   }
 
-  /** Sets the data, version, mzxid and mtime. If the size is the same, the data is set in place. */
+  /** Sets the data, version, mzxid and mtime. If possible, the data is set in place. */
   setData(
     data: Uint8Array | null,
     version: number,
     { zxid, time }: { readonly zxid: number; readonly time: number },
   ): void {
     const length = data?.length ?? 0
-    if (length !== this.dataLength) this.#resizeData(length)
+    if (length !== this.dataLength || this.#slab.isLent) this.#resizeData(length)
     writeData(this.#slab, this.#data, data)
     this.#setInt(StatOffset.version, version)
     this.#setLong(StatOffset.mzxid, zxid)
@@ -238,7 +239,10 @@ export class Znode {
 
   /** Writes the data as a jute buffer. Null data has the length -1. */
   writeData(writer: Writer): void {
-    this.#write(writer, this.#data, this.#acl)
+    if (this.dataLength <= SHARED_RECORD_BYTES_MAX)
+      return this.#write(writer, this.#data, this.#acl)
+    this.#slab.isLent = true
+    writer.constant(this.#slab.buffer.subarray(this.#data, this.#acl))
   }
 
   /** Writes the names of the children as a jute vector of strings, unsorted. */
@@ -248,7 +252,7 @@ export class Znode {
     const { childLists } = this.#store
     const known = childLists.get(this.id)
     if (known === undefined) childLists.offer(this.id, this.#writeNames(writer))
-    else writer.raw(known)
+    else writer.constant(known)
   }
 
   /** Returns the written bytes. A list can be very long, so this creates no view of a child. */
