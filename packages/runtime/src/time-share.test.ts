@@ -7,8 +7,8 @@ function world() {
   const afterTurn = []
   const done = []
   const share = new TimeShare({ now: () => nowMs, afterTurn: run => afterTurn.push(run) })
-  const give = names => {
-    for (const name of names) share.run(() => (nowMs += 2) && done.push(name))
+  const give = (names, how = 'run') => {
+    for (const name of names) share[how](() => (nowMs += 2) && done.push(name))
   }
   const endTurn = () => afterTurn.splice(0).forEach(run => run())
   return { share, give, endTurn, takeDone: () => done.splice(0).join('') }
@@ -47,4 +47,16 @@ test('waiting jobs can be run regardless of the time, or dropped', () => {
   share.clear()
   endTurn()
   expect(takeDone()).toBe('abcdefgh')
+})
+
+test('short jobs overtake the others, but leave them a part of each turn', () => {
+  const { give, endTurn, takeDone } = world()
+  give('abcdefg')
+  give('123', 'runShort')
+  const turns = [1, 2, 3].map(() => {
+    const done = takeDone()
+    endTurn()
+    return done
+  })
+  expect(turns).toEqual(['abc', '12d', '3ef'])
 })

@@ -1,7 +1,8 @@
 /**
  * Limits the time that one kind of work takes in each turn of the event loop, so that timers and
  * sockets are served however much of that work there is. Jobs run one after the other, in the order
- * in which they were given, and at once while there is time. A job is never interrupted.
+ * in which they were given, and at once while there is time. A job is never interrupted. Only
+ * the jobs of `runShort` may overtake others.
  *
  * The time is elapsed time, so the limit also holds in a process that gets only a part of a core.
  * While new connections wait, several turns count as one: see `node/accept-turns.ts`.
@@ -10,6 +11,8 @@ import type { Clock } from './clock.ts'
 import { Fifo } from './fifo.ts'
 
 const SHARE_MS = 5
+/** The part of the time that short jobs may take while other jobs wait. */
+const SHORT_JOBS_PART = 0.75
 
 type ShareClock = Pick<Clock, 'now' | 'afterTurn' | 'afterAccepts' | 'shareMs'>
 
@@ -18,6 +21,7 @@ export class TimeShare {
   readonly #shareMs: number
   readonly #afterWaitingJobs: (() => void) | undefined
   readonly #waiting = new Fifo<() => void>()
+  readonly #waitingShort = new Fifo<() => void>()
   #spentMs = 0
   #jobBeganMs = 0
   #isRunning = false
@@ -37,12 +41,12 @@ export class TimeShare {
 
   /** True if no job runs or waits. */
   get isIdle(): boolean {
-    return !this.#isRunning && this.#waiting.length === 0
+    return !this.#isRunning && !this.hasWaitingJobs
   }
 
   /** True if a job waits for its time. */
   get hasWaitingJobs(): boolean {
-    return this.#waiting.length > 0
+    return this.#waiting.length > 0 || this.#waitingShort.length > 0
   }
 
   /** The time at which the running job began, if there is one. It is cheaper than the clock. */
@@ -52,8 +56,17 @@ export class TimeShare {
 
   /** Runs the job now, or later if the time is used up or an earlier job has not finished. */
   run(job: () => void): void {
+    this.#runOrWait(job, this.#waiting)
+  }
+
+  /** Is like `run`, but the job waits in a queue of its own, which goes first in each turn. */
+  runShort(job: () => void): void {
+    this.#runOrWait(job, this.#waitingShort)
+  }
+
+  #runOrWait(job: () => void, queue: Fifo<() => void>): void {
     if (!this.isIdle || this.#spentMs >= this.#shareMs) {
-      this.#waiting.push(job)
+      queue.push(job)
       return this.#renewAfterTurn()
     }
     this.#measure(job)
@@ -63,12 +76,13 @@ export class TimeShare {
 
   /** Runs all waiting jobs regardless of the time. Does nothing if a job calls it. */
   catchUp(): void {
-    while (!this.#isRunning && this.#waiting.length > 0) this.#runOldest()
+    while (!this.#isRunning && this.hasWaitingJobs) this.#runAny()
   }
 
   /** Drops the waiting jobs. */
   clear(): void {
     this.#waiting.takeAll()
+    this.#waitingShort.takeAll()
   }
 
   #renewAfterTurn(): void {
@@ -82,15 +96,22 @@ export class TimeShare {
   #renew(): void {
     this.#isRenewalDue = false
     this.#spentMs = 0
-    if (this.#waiting.length === 0) return
-    do this.#runOldest()
-    while (this.#waiting.length > 0 && this.#spentMs < this.#shareMs)
+    if (!this.hasWaitingJobs) return
+    // Each queue runs at least one job, so that neither can starve the other.
+    do this.#runNext(this.#waitingShort)
+    while (this.#waitingShort.length > 0 && this.#spentMs < SHORT_JOBS_PART * this.#shareMs)
+    this.#runNext(this.#waiting)
+    while (this.hasWaitingJobs && this.#spentMs < this.#shareMs) this.#runAny()
     this.#afterWaitingJobs?.()
     this.#renewAfterTurn()
   }
 
-  #runOldest(): void {
-    const job = this.#waiting.shift()
+  #runAny(): void {
+    this.#runNext(this.#waiting.length > 0 ? this.#waiting : this.#waitingShort)
+  }
+
+  #runNext(queue: Fifo<() => void>): void {
+    const job = queue.shift()
     if (job !== undefined) this.#measure(job)
   }
 

@@ -20,7 +20,7 @@ function sendAll(client, requests): void {
   client.raw(Buffer.concat(requests.map(([type, body], at) => requestFrame(type, body, at + 1))))
 }
 
-test('a ping overtakes the requests of other clients, and each client gets its turn', () =>
+test('a ping and a single request overtake the bursts of other clients, and each client gets its turn', () =>
   withEnsemble(async world => {
     const { leader } = await aFollower(world)
     const [bystander, ...clients] = await Promise.all(times(11, () => world.session(leader)))
@@ -33,7 +33,8 @@ test('a ping overtakes the requests of other clients, and each client gets its t
     await bystander.call(OpCode.ping)
     expect(clients.filter(client => client.pendingCount > 0).length).toBeLessThan(2)
     await bystander.call(OpCode.getData, read('/'))
-    await world.sleep(10)
+    expect(clients.filter(client => client.pendingCount > 0).length).toBeLessThan(4)
+    await world.sleep(20 * clients.length)
     for (const client of clients) expect([1, 2]).toContain(client.pendingCount)
   }, BUSY))
 

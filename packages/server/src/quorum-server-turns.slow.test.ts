@@ -5,6 +5,7 @@ import { expect, onTestFinished, test, vi } from 'vitest'
 import { ReplyWriter } from './core/requests/reply-writer.ts'
 import { aFollower, withEnsemble } from '../test/support/ensemble-world.ts'
 import { create, path, read, setData } from '../test/support/pipeline-world.ts'
+import { requestFrame } from '../test/support/raw-client.ts'
 
 const EPHEMERAL = 1
 const LONG_SESSION = { timeoutMs: 20_000 }
@@ -259,7 +260,7 @@ test('stalled readers of one value share its memory, delay nobody, and later get
     { config: 'maxClientCnxns=0\nbaton.server.outputQueueBytesMax=1048576' },
   ))
 
-test('on a busy server, a small read does not wait for the large reads of other clients', async () => {
+test('on a busy server, small reads do not wait for the large reads of other clients', async () => {
   // Each turn takes 20 ms, and one large reply uses up a share of it.
   let spentMs = 0
   const clock = clock => ({
@@ -279,7 +280,9 @@ test('on a busy server, a small read does not wait for the large reads of other 
       await other.call(OpCode.setData, setData('/', 'x'.repeat(100_000)))
       for (const reader of readers) void keepInFlight(reader, 4, [OpCode.getData, read('/')])
       await world.sleep(50)
-      await expectAnswers(world, other, 50, { small: [OpCode.exists, read('/')] })
+      // A single request would overtake the others anyway.
+      other.raw(Buffer.concat([1, 2].map(xid => requestFrame(OpCode.exists, read('/'), xid))))
+      await world.until('both are answered', 50, async () => other.pendingCount === 2)
       expect(spentMs).toBeGreaterThan(0)
     },
     { config: 'maxClientCnxns=0', clock },

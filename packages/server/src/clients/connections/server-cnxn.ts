@@ -15,6 +15,7 @@
  * Limits:
  * - All connections share a limited time in each turn, and take turns in it. Only a connect request
  *   and a single ping are handled at once, because they cost little more than reading them.
+ *   A client that has sent a single request goes before those that have sent many.
  * - While a request waits, up to `AHEAD_BYTES_MAX` more are read. So the server sees whether the
  *   client still sends pings, or has disconnected.
  * - `jute.maxbuffer` limits the size of a frame.
@@ -242,7 +243,8 @@ export class ServerCnxn implements ClientCnxn {
   }
 
   #onFrameBytes(bytes: Uint8Array): void {
-    const isSinglePing = isPing(bytes, PING_BYTES) && this.#input.pendingBytes === 0
+    const isSingle = this.#input.pendingBytes === 0 && isOneFrame(bytes)
+    const isSinglePing = isSingle && isPing(bytes, PING_BYTES)
     const wasWaiting = this.#waiting
     this.#input.keep(bytes)
     if (this.#held) {
@@ -254,7 +256,7 @@ export class ServerCnxn implements ClientCnxn {
       this.#decode(1)
       this.flush(true)
     } else {
-      this.resume()
+      this.resume(isSingle)
     }
     if (wasWaiting || this.#waiting) this.#host.onHeard(this)
   }
@@ -456,11 +458,12 @@ export class ServerCnxn implements ClientCnxn {
    * Continues to process the buffered requests of a paused connection. Does nothing if the
    * connection still has to wait.
    */
-  resume(): void {
+  resume(isSingleRequest = false): void {
     if (this.#phase === 'handshake' || this.#held || this.#decoding || !this.#mayContinue()) return
     if (this.#input.pendingBytes === 0) return this.#readOn()
     this.#awaitsTime = true
-    this.#host.requestTime.run(this.#takeTurn)
+    if (isSingleRequest) this.#host.requestTime.runShort(this.#takeTurn)
+    else this.#host.requestTime.run(this.#takeTurn)
     if (this.#awaitsTime) this.#wait()
   }
 
@@ -688,6 +691,14 @@ export class ServerCnxn implements ClientCnxn {
     this.#cancelSilenceCheck?.()
     this.#host.onClosed(this)
   }
+}
+
+function isOneFrame(bytes: Uint8Array): boolean {
+  // A larger frame takes several reads anyway.
+  const isShort = bytes.length >= LENGTH_BYTES && bytes[0] === 0 && bytes[1] === 0
+  return (
+    isShort && (bytes[2] as number) * 256 + (bytes[3] as number) === bytes.length - LENGTH_BYTES
+  )
 }
 
 /** A ping is a frame with a length, an xid and its type. Other bytes of that size cost as little. */
