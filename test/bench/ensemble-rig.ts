@@ -3,11 +3,12 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { Address } from '@baton/runtime'
 import { CLIENT_TLS, storeLines, writeStores } from '../support/certificates.ts'
 import { freePorts, Teardown } from '../support/child.ts'
-import { Ensemble, serversOf } from '../support/ensemble.ts'
+import { Ensemble, loopbackFabric, serversOf } from '../support/ensemble.ts'
 import { runLoad } from '../support/load/load.ts'
 import type { LoadKind, LoadOptions, LoadResult } from '../support/load/load.ts'
 import { PauseClient } from '../support/load/pause-client.ts'
 import { temporaryDirectory } from '../support/paths.ts'
+import { withBuild } from './side.ts'
 
 /** Java runs with 1 GB of heap and the default garbage collector. */
 const JAVA_FLAGS: readonly string[] = ['-Xmx1g']
@@ -17,7 +18,11 @@ const CLOCK_TICKS_PER_SECOND = 100
 export interface RigOptions {
   /** Lines for the zoo.cfg of Baton's servers. */
   readonly batonLines: readonly string[]
+  /** Lines for the zoo.cfg of all servers. */
+  readonly lines?: readonly string[]
   readonly java?: readonly string[]
+  /** The folder of another build of Baton. */
+  readonly build?: string | undefined
   /** If this is set, each server also has a TLS port, and these lines are added to its zoo.cfg. */
   readonly secured?: readonly string[]
 }
@@ -48,14 +53,18 @@ export class EnsembleRig {
     const teardown = new Teardown()
     const directory = temporaryDirectory(`bench-ensemble-${word}`)
     teardown.add(directory.remove)
-    const { batonLines, secured } = options
+    const { batonLines, lines = [], secured, build } = options
     const tlsLines = secured === undefined ? [] : storeLines('ssl', writeStores(directory.path))
     const ensemble = await Ensemble.create({
       directory: directory.path,
       servers: serversOf(word),
       teardown,
       java: { flags: options.java ?? JAVA_FLAGS, logged: false },
-      extra: [...tlsLines, ...(secured ?? [])],
+      fabric: {
+        ...(await loopbackFabric(word.length)),
+        command: (_sid, command) => withBuild(command, build),
+      },
+      extra: [...lines, ...tlsLines, ...(secured ?? [])],
     })
     const ports = secured === undefined ? [] : await freePorts(word.length)
     for (const [at, server] of ensemble.servers.entries()) {

@@ -82,7 +82,8 @@ async function measure(writers: readonly RawWriter[], forMs: number): Promise<Ra
   }
 }
 
-class RawWriter {
+/** The writer of one journal, which can also read its newest edits. */
+export class RawWriter {
   readonly #client: IpcClient
   readonly #address: Address
   readonly #id: string

@@ -11,6 +11,7 @@ import { BATON, temporaryDirectory } from '../support/paths.ts'
 import { writeSite } from '../support/site.ts'
 import type { SiteKeys } from '../support/site.ts'
 import { unitEnvironment } from '../support/systemd-unit.ts'
+import { withBuild } from './side.ts'
 
 const HOST = '127.0.0.1'
 const CLOCK_TICKS_PER_SECOND = 100
@@ -24,6 +25,7 @@ export class JournalRig {
   readonly #teardown = new Teardown()
   readonly #site: Parameters<typeof writeSite>[1]
   #child: Child | undefined
+  #build: string | undefined
   /** The time from the JournalNode's most recent start until it listened on its port. */
   startMs = Number.NaN
   /** The login for writers, if Kerberos is used. */
@@ -66,13 +68,23 @@ export class JournalRig {
     writeSite(this.configuration, { ...this.#site, hdfs: { ...this.#site.hdfs, ...more } })
   }
 
-  /** Configures a JournalNode, but does not start it. */
-  static async create(kind: JournalNodeKind, site: SiteKeys = {}): Promise<JournalRig> {
-    return new JournalRig(kind, await freePorts(3), site, await nameNodeLogIn(site))
+  /** Configures a JournalNode, but does not start it. `build` is the folder of another Baton. */
+  static async create(
+    kind: JournalNodeKind,
+    site: SiteKeys = {},
+    build?: string,
+  ): Promise<JournalRig> {
+    const rig = new JournalRig(kind, await freePorts(3), site, await nameNodeLogIn(site))
+    rig.#build = build
+    return rig
   }
 
-  static async start(kind: JournalNodeKind, site: SiteKeys = {}): Promise<JournalRig> {
-    const rig = await JournalRig.create(kind, site)
+  static async start(
+    kind: JournalNodeKind,
+    site: SiteKeys = {},
+    build?: string,
+  ): Promise<JournalRig> {
+    const rig = await JournalRig.create(kind, site, build)
     try {
       await rig.restart()
       return rig
@@ -102,7 +114,9 @@ export class JournalRig {
     const child = this.#teardown.start({
       name: `journalnode-${this.kind}`,
       command:
-        this.kind === 'java' ? javaCommand('hadoop', MAIN.jn, java) : [...BATON, 'journalnode'],
+        this.kind === 'java'
+          ? javaCommand('hadoop', MAIN.jn, java)
+          : withBuild([...BATON, 'journalnode'], this.#build),
       logFile: join(this.directory, 'log'),
       env: {
         ...unitEnvironment('baton-journalnode.service'),

@@ -1,5 +1,5 @@
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
 import { InvalidArgumentError } from 'commander'
 import { cleanUpAfterUs } from '../support/clean-up.ts'
 import { program, someOf, wholeNumber } from '../support/program.ts'
@@ -12,6 +12,7 @@ import { benchFailover, FAILOVER_FIGURES } from './failover.ts'
 import { benchGrowth, GROWTH_FIGURES } from './growth/growth.ts'
 import { benchJournal, JOURNAL_FIGURES } from './journal.ts'
 import { benchLarge, LARGE_FIGURES } from './large/large.ts'
+import { benchMixedLoads, MIXED_FIGURES } from './mixed/mixed.ts'
 import { benchRouters, ROUTER_SIDES } from './routers.ts'
 import { benchSecured, SECURED_FIGURES } from './secured.ts'
 import { benchWaiting, WAITING_FIGURES } from './waiting.ts'
@@ -107,9 +108,21 @@ bench('large', LARGE_FIGURES, benchLarge, 1, wholeNumber)
     join(tmpdir(), `baton-large-${Date.now()}.jsonl`),
   )
 
-bench('waiting', WAITING_FIGURES, benchWaiting, 21).description(
-  'clients that wait for each answer, also against minimal programs in Node and C; needs cc',
-)
+const BASELINE = [
+  '--baseline <folder>',
+  "compare with the Baton of this bundled checkout instead of Java's programs",
+  folder => resolve(process.env['INIT_CWD'] ?? '', folder),
+] as const
+
+bench('waiting', WAITING_FIGURES, benchWaiting, 21)
+  .description(
+    'clients that wait for each answer, also against minimal programs in Node and C; needs cc',
+  )
+  .option(...BASELINE)
+
+bench('mixed', MIXED_FIGURES, benchMixedLoads, 3)
+  .description('storms beside other loads, at a usual size and at ten times that')
+  .option(...BASELINE)
 
 const KINDS = ['apache', 'baton']
 bench('ensemble', ENSEMBLE_FIGURES, ({ batonLine: batonLines = [], ...options }) =>

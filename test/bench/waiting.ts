@@ -13,8 +13,10 @@ import { startFloor } from './floor/floor.ts'
 import type { Service } from './floor/floor.ts'
 import { openWriters } from './journal-load.ts'
 import { JournalRig } from './journal-rig.ts'
+import { baselineOf, OURS } from './side.ts'
 import { median, spread } from './statistics.ts'
 
+/** With `--baseline`, another build of Baton takes the place of `java`. */
 type Side = 'java' | 'baton' | 'node' | 'c'
 
 interface Run {
@@ -24,7 +26,7 @@ interface Run {
 
 /** A load on one side's servers. */
 interface Load {
-  warmUp(): Promise<unknown>
+  warmUp(forMs: number): Promise<unknown>
   run(): Promise<Run>
 }
 
@@ -39,6 +41,8 @@ type Shape = Pick<LoadOptions, 'kind' | 'connections' | 'inFlight'>
 
 /** Both the JVM and Node compile code only after it has run some thousand times. */
 const WARM_MS = 15_000
+/** Node is warm sooner, which suffices if both sides are Baton. */
+const BATON_WARM_MS = 3000
 const RUN_MS = 500
 /** The number of znodes that each run creates. A fixed number keeps both trees equally large. */
 const RUN_CREATES = 30_000
@@ -98,7 +102,7 @@ const FIGURES: Readonly<Record<string, Figure>> = {
     async open([address], teardown) {
       const writers = await openWriters(address, 1)
       teardown.add(() => writers.close())
-      return { warmUp: () => writers.run(WARM_MS), run: () => writers.run(RUN_MS) }
+      return { warmUp: forMs => writers.run(forMs), run: () => writers.run(RUN_MS) }
     },
   },
 }
@@ -107,7 +111,7 @@ export const WAITING_FIGURES: readonly string[] = Object.keys(FIGURES)
 
 function timed(servers: readonly Address[], shape: Shape): Load {
   const runFor = (forMs: number): Promise<Run> => runChecked({ servers, ...shape, forMs })
-  return { warmUp: () => runFor(WARM_MS), run: () => runFor(RUN_MS) }
+  return { warmUp: runFor, run: () => runFor(RUN_MS) }
 }
 
 async function listBursts(server: Address, teardown: Teardown, { isChanging }): Promise<Load> {
@@ -136,27 +140,31 @@ async function listBursts(server: Address, teardown: Teardown, { isChanging }): 
 export async function benchWaiting(options: {
   readonly runs: number
   readonly only: readonly string[]
+  readonly baseline?: string
 }): Promise<string> {
   const rows = [
-    '| load | Java | Baton | ratio | minimal Node program / Java | minimal C program / Java | cores of the load generator with Baton |',
+    `| load | ${baselineOf(options.baseline).name} | Baton | ratio | minimal Node program / Java | minimal C program / Java | cores of the load generator with Baton |`,
     '| --- | --- | --- | --- | --- | --- | --- |',
   ]
   for (const name of options.only.length === 0 ? WAITING_FIGURES : options.only) {
     const figure = FIGURES[name]
-    rows.push(formatRow(figure.title, await measure(figure, options.runs)))
+    rows.push(formatRow(figure.title, await measure(figure, options)))
     process.stderr.write(`${rows.at(-1)}\n`)
   }
   return rows.join('\n')
 }
 
-async function measure(figure: Figure, runs: number): Promise<Record<Side, Run[]>> {
+async function measure(figure: Figure, { runs, baseline }): Promise<Record<Side, Run[]>> {
   const teardown = new Teardown()
   try {
     const loads = new Map<Side, Load>()
-    for (const side of figure.sides) {
+    for (const side of baseline === undefined ? figure.sides : ['java', 'baton']) {
       process.stderr.write(`${figure.title}: warming up ${side}\n`)
-      const load = await figure.open(await start(side, figure.service, teardown), teardown)
-      await load.warmUp()
+      const load = await figure.open(
+        await start(side, figure.service, teardown, baseline),
+        teardown,
+      )
+      await load.warmUp(baseline === undefined ? WARM_MS : BATON_WARM_MS)
       loads.set(side, load)
     }
     process.stderr.write(`${figure.title}: measuring ${runs} runs of each\n`)
@@ -177,15 +185,17 @@ async function start(
   side: Side,
   service: Service,
   teardown: Teardown,
+  baseline: string | undefined,
 ): Promise<readonly Address[]> {
   if (side === 'node' || side === 'c') return startFloor(side, service, teardown)
+  const { kind, build } = side === 'java' ? baselineOf(baseline) : OURS
   if (service === 'journal') {
-    const rig = await JournalRig.start(side)
+    const rig = await JournalRig.start(kind, {}, build)
     teardown.add(() => rig.stop())
     return [rig.address]
   }
-  const word = (side === 'java' ? 'j' : 'b').repeat(service === 'ensemble' ? 3 : 1)
-  const rig = await EnsembleRig.start(word, { batonLines: [], java: JAVA_FLAGS })
+  const word = (kind === 'java' ? 'j' : 'b').repeat(service === 'ensemble' ? 3 : 1)
+  const rig = await EnsembleRig.start(word, { batonLines: [], java: JAVA_FLAGS, build })
   teardown.add(() => rig.stop())
   await rig.warmUp()
   return rig.serversForOneClient()

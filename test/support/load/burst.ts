@@ -1,10 +1,10 @@
 /** Clients that send many requests at once, and then wait for all the replies. */
 import { Xid } from '@baton/jute'
 import type { Address } from '@baton/runtime'
-import { createFrame, deleteFrame, XID_AT } from './frames.ts'
+import { createFrame, deleteFrame, pingFrame, XID_AT } from './frames.ts'
 import { RawConnection } from './raw-connection.ts'
 
-/** These clients send no pings. A server grants this only if its `maxSessionTimeout` allows it. */
+/** These clients send no pings by themselves. A server grants this only if its `maxSessionTimeout` allows it. */
 export const SESSION_TIMEOUT_MS = 600_000
 const NO_DATA = Buffer.alloc(0)
 /** ZooKeeper's listener has a backlog of 50. */
@@ -15,10 +15,12 @@ export class BurstClient {
   eventCount = 0
   #sentXid = 0
   #answeredXid = 0
+  #pingCount = 0
   #pending: { resolve: (last: Buffer) => void; reject: (error: Error) => void } | undefined
 
-  constructor(server: Address, tls?) {
-    this.link = new RawConnection(server, { sessionTimeoutMs: SESSION_TIMEOUT_MS, tls })
+  /** `options` can name a `session` to resume, and another `sessionTimeoutMs`. */
+  constructor(server: Address, tls?, options = {}) {
+    this.link = new RawConnection(server, { sessionTimeoutMs: SESSION_TIMEOUT_MS, tls, ...options })
     this.link.onClose = cause => this.#pending?.reject(new Error(cause))
     this.link.onReply = (xid, err, frame) => this.#onReply(xid, err, frame)
   }
@@ -36,7 +38,18 @@ export class BurstClient {
     return new Promise((resolve, reject) => (this.#pending = { resolve, reject }))
   }
 
+  /** Sends a ping whose reply nobody waits for. */
+  ping(): void {
+    this.#pingCount++
+    this.link.write(pingFrame())
+  }
+
+  get answeredCount(): number {
+    return this.#answeredXid
+  }
+
   #onReply(xid: number, err: number, frame: Buffer): void {
+    if (xid === Xid.ping && this.#pingCount > 0) return void this.#pingCount--
     if (xid === Xid.notification) return void this.eventCount++
     const expected = ++this.#answeredXid
     if (err !== 0 || (xid !== expected && xid !== Xid.ping)) {
@@ -45,11 +58,11 @@ export class BurstClient {
   }
 }
 
-export async function openClients(server: Address, count: number): Promise<BurstClient[]> {
+export async function openClients(server: Address, count: number, tls?): Promise<BurstClient[]> {
   const clients: BurstClient[] = []
   while (clients.length < count) {
     const length = Math.min(OPENED_AT_ONCE, count - clients.length)
-    const opened = Array.from({ length }, () => new BurstClient(server))
+    const opened = Array.from({ length }, () => new BurstClient(server, tls))
     await Promise.all(opened.map(({ link }) => link.granted))
     for (const client of opened) clients.push(client)
   }

@@ -7,7 +7,7 @@
 import type { Address } from '@baton/runtime'
 import { createFrame, getDataFrame, REPLY_HEADER_BYTES, setDataFrame, syncFrame } from './frames.ts'
 import type { Credentials } from './frames.ts'
-import { RawConnection } from './raw-connection.ts'
+import { RawConnection, SESSION_GONE } from './raw-connection.ts'
 
 export interface PauseClientOptions {
   readonly server: Address
@@ -107,7 +107,7 @@ export class PauseClient {
   }
 
   #onClose(cause: string): void {
-    if (cause === 'the session is gone') {
+    if (cause === SESSION_GONE) {
       this.violations.push(`${this.#options.path}: the session was lost`)
       this.#onIdle()
       return

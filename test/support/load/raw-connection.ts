@@ -12,6 +12,9 @@ import type { Credentials } from './frames.ts'
  */
 const READ_BUFFER = Buffer.allocUnsafeSlow(65_536)
 
+/** The cause with which a connection ends if the server says that its session has expired. */
+export const SESSION_GONE = 'the session is gone'
+
 /**
  * A callback for each reply. `frame` is a view of a reused buffer, so it is valid only during the
  * call. Of a reply that is larger than that buffer, it has only the header.
@@ -33,6 +36,8 @@ export class RawConnection {
   /** Is called once, with the reason why the connection ended. */
   onClose: (cause: string) => void = () => {}
   lastZxid = 0
+  /** True once the connect request has been sent. */
+  hasAsked = false
   readonly #socket: Socket
   #rest: Buffer | undefined
   /** A reply whose body is being skipped, because collecting it would cost more than sending it. */
@@ -73,6 +78,7 @@ export class RawConnection {
     this.#socket.on(tls === undefined ? 'connect' : 'secureConnect', () => {
       this.#socket.setNoDelay(true)
       this.#socket.write(connectFrame(options))
+      this.hasAsked = true
     })
     this.#socket.on('error', error => this.#end(error.message))
     this.#socket.on('end', () => this.#end('the server closed the connection'))
@@ -155,7 +161,7 @@ export class RawConnection {
    */
   #connected(frame: Buffer): void {
     const timeoutMs = frame.readInt32BE(8)
-    if (timeoutMs <= 0) return this.#end('the session is gone')
+    if (timeoutMs <= 0) return this.#end(SESSION_GONE)
     const granted = {
       timeoutMs,
       sessionId: frame.readBigInt64BE(12),
