@@ -11,7 +11,7 @@ import { computeRecordCrc } from './digest.ts'
 import { baseName } from './path.ts'
 import { ACL_BYTES, copy, dataAt, getLong, LENGTH_BYTES, LOOPED_BYTES_MAX } from './znode-record.ts'
 import { setLong, STAT_PERSISTED_BYTES, statAt, StatOffset, writeData } from './znode-record.ts'
-import { SHARED_RECORD_BYTES_MAX } from './slabs.ts'
+import { SHARED_RECORD_BYTES_MAX, type Slab } from './slabs.ts'
 import type { Bytes } from './znode-record.ts'
 import { Column } from './znode-rows.ts'
 import type { ZnodeStore } from './znode-store.ts'
@@ -55,7 +55,7 @@ export class Znode {
   /** The znode's row number. Another znode may reuse it after this one is deleted. */
   readonly id: number
   readonly #store: ZnodeStore
-  #slab: Bytes
+  #slab: Slab
   /** The offsets in the slab of the record, of its data length, and of its stat. */
   #at = 0
   #data = 0
