@@ -21,7 +21,7 @@ type FenceVerdict =
 interface FencingFacts {
   readonly breadcrumbZxid: number | undefined
   readonly isOursWriting: boolean
-  readonly session: Pick<ZkSession, 'connectedMs' | 'timeoutMs'>
+  readonly session: Pick<ZkSession, 'joinedMs' | 'timeoutMs'>
 }
 
 interface FencingState {
@@ -73,7 +73,10 @@ export class OldActiveFencing {
     if (!s.isGraceful) return this.#context.emit({ kind: 'runFencing', id, node, isOursWriting })
     const limitMs = this.#settings.gracefulFenceTimeoutMs
     // The lock is not checked between these requests, so they end long before it can expire.
-    const mayStartUntilMs = session.connectedMs + Math.min(LATE_START_MS, session.timeoutMs / 2)
+    const mayStartUntilMs = Math.min(
+      session.joinedMs + LATE_START_MS,
+      s.sinceMs + session.timeoutMs / 2,
+    )
     this.#context.event({ kind: 'gracefulFenceStarted', target })
     this.#context.emit({
       kind: 'gracefulFence',

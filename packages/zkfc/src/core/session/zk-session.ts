@@ -34,8 +34,8 @@ interface ZkSessionState {
    */
   wanted: boolean
   heardMs: number
-  /** The time at which the session was last connected, after its opening or a disconnect. */
-  connectedMs: number
+  /** The later of the times at which the controller joined the election and the session was opened. */
+  joinedMs: number
   /**
    * True after a disconnect from ZooKeeper or a change of the lock znode. The controller must then
    * read the lock again before it acts as its owner.
@@ -76,7 +76,7 @@ export class ZkSession {
     retryAtMs: Infinity,
     wanted: false,
     heardMs: -Infinity,
-    connectedMs: -Infinity,
+    joinedMs: -Infinity,
     suspect: false,
     unwatched: true,
   }
@@ -127,6 +127,7 @@ export class ZkSession {
 
   /** Records that the controller has joined or left the election. */
   want(wanted: boolean): void {
+    if (wanted && !this.state.wanted) this.state.joinedMs = this.#context.now
     this.state.wanted = wanted
   }
 
@@ -181,8 +182,8 @@ export class ZkSession {
     return this.state.timeoutMs
   }
 
-  get connectedMs(): number {
-    return this.state.connectedMs
+  get joinedMs(): number {
+    return this.state.joinedMs
   }
 
   #onChanged({ state, sessionId, timeoutMs, dataLoss }: SessionChanged): SessionNews | undefined {
@@ -213,11 +214,11 @@ export class ZkSession {
     const { link } = s
     if (link === 'closing' || link === 'connected') return undefined
     s.link = 'connected'
-    s.connectedMs = this.#context.now
     s.timeoutMs = timeoutMs
     s.heardMs = Math.max(s.heardMs, this.#context.now)
     if (link !== 'connecting') return { kind: 'reconnected' }
     s.suspect = false
+    s.joinedMs = this.#context.now
     return { kind: 'opened' }
   }
 
