@@ -16,7 +16,7 @@ settings: {}
 kerberos:
   # A Secret in the agent's namespace, with the keys `keytab` and `krb5.conf`.
   secret: ''
-  # The agent's principal, which can be that of an ordinary user.
+  # The agent's principal, which should have no rights in HDFS.
   principal: ''
   # The clients' value of dfs.namenode.kerberos.principal.
   nameNodePrincipal: ''
