@@ -1,9 +1,10 @@
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { NameserviceStatus } from '@baton/diagnosis/status'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { mustRun, until } from '../support/child.ts'
 import { clientFile, REALM } from '../support/kdc.ts'
-import { temporaryDirectory } from '../support/paths.ts'
+import { ROOT, temporaryDirectory } from '../support/paths.ts'
 import { canBoot } from './systemd/host.ts'
 import type { SystemdHost } from './systemd/host.ts'
 import { buildDeb, debOfCommit, OLDER_COMMIT } from './systemd/packages.ts'
@@ -94,6 +95,19 @@ describe.runIf(canBoot)('the .deb under systemd', () => {
     const pid = await host.property('baton-client-agent', 'MainPID')
     const status = await host.mustRun(`stat -c %U /proc/${pid}; grep CapEff /proc/${pid}/status`)
     expect(status).toBe('baton\nCapEff:\t0000000000001000')
+  })
+
+  test("with the manual's drop-in, the client agent enters the namespaces of other users", async () => {
+    const host = await bootWithBaton()
+    await configureHadoop(host)
+    const manual = readFileSync(join(ROOT, 'deploy/manual/clients.md'), 'utf8')
+    const [dropIn] = /^\[Service\]\n[^`]*/m.exec(manual)
+    const drops = '/etc/systemd/system/baton-client-agent.service.d'
+    await host.mustRun(`mkdir ${drops}; echo '${dropIn}' >${drops}/override.conf`)
+    await host.mustRun('systemd-run --service-type=exec -p PrivateNetwork=yes sleep infinity')
+    await host.mustRun('systemctl daemon-reload; systemctl start baton-client-agent')
+    const line = await untilLogged(host, 'baton-client-agent', 'watching the connections')
+    expect(line.MESSAGE).toContain('all network namespaces (now 2)')
   })
 
   test('a start ends when the daemon is ready or has failed, and never waits for other hosts', async () => {

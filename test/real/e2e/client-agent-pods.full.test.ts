@@ -176,7 +176,7 @@ describe.runIf(process.getuid?.() === 0)('baton client-agent --all-network-names
     await mustRun([...inPod, 'ss', '-K', 'sport', port])
     process.kill(Number(podPid), 'SIGKILL')
     const hasLink = async () => (await run(onNode(['ip', 'link', 'show', pod.name]))).exitCode === 0
-    // Without SO_LINGER, the kernel would hold the namespace for over a minute.
+    // A closed socket that still waits for its silent peer would outlast this limit.
     await until("the pod's link is gone", async () => !(await hasLink()), { withinMs: 20_000 })
     expect(agent.exitCode).toBeUndefined()
   })
