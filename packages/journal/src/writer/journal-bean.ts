@@ -1,4 +1,4 @@
-import { journalNodeBean, readBean } from '@baton/hadoop'
+import { journalNodeBean, parseJournalBean, readBean } from '@baton/hadoop'
 import type { HttpAccess } from '@baton/runtime'
 
 /** The values of a journal that only `/jmx` has. Hadoop caches them for up to ten seconds. */
@@ -24,12 +24,12 @@ export async function fetchJournalBean(
 ): Promise<JournalBean | undefined> {
   const query = journalNodeBean(`Journal-${journalId}`)
   const { bean } = await readBean({ access: web, url }, query, withinMs)
-  if (typeof bean?.['BatchesWritten'] !== 'number') return undefined
-  const hasLeftSegment = bean['SegmentLeft'] === 1
+  const { hasMetrics, batchCount, hasLeftSegment, writerEpoch, isDiskFull } = parseJournalBean(bean)
+  if (!hasMetrics) return undefined
   return {
-    wasRestarted: bean['BatchesWritten'] === 0 || hasLeftSegment,
+    wasRestarted: batchCount === 0 || hasLeftSegment,
     hasLeftSegment,
-    writerEpoch: Number(bean['LastWriterEpoch']),
-    isDiskFull: bean['DiskFull'] === 1,
+    writerEpoch,
+    isDiskFull,
   }
 }

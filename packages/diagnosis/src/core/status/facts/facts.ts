@@ -3,6 +3,7 @@ import type {
   ActiveNodeInfo,
   Checkpoint,
   DataNodeContact,
+  JournalBean,
   ObservedStatus,
   ServiceReport,
   WebRefusal,
@@ -517,8 +518,7 @@ export interface JournalFacts {
   readonly areTicketsOverdue?: boolean
   /** Present if it has set files aside with committed edits that the edit log has lost. */
   readonly conflictFileCount?: number
-  /** Present if it and `peer` have finalized different segments for the same txids, each as `first-last`. */
-  readonly conflict?: { readonly own: string; readonly peer: string; readonly ofPeer: string }
+  readonly conflict?: JournalBean['conflict']
   /** True if the JournalNode reports the age of the last lease probe, as only Baton's does. */
   readonly reportsLeaseProbes?: boolean
 }
