@@ -5,6 +5,7 @@ import { freePorts } from '@baton/runtime/node/free-ports'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { temporaryDirectory } from '../../../../test/support/paths.ts'
 import { run } from '../../test/test-io.ts'
+import { AnswerCache } from '../../../diagnosis/src/status/answer-cache.ts'
 import { askCoordinationServer } from '../../../diagnosis/src/status/ask-coordination-server.ts'
 import { EnsembleComparison } from '../../../diagnosis/src/status/ensemble-comparison.ts'
 import { TestEnsemble } from '../../../demo/src/node/testing/test-ensemble.ts'
@@ -64,7 +65,11 @@ test.each([
 test('a server that only the server lines name counts only if it follows the same leader', async () => {
   const runtime = createNodeRuntime()
   const ask = port => askCoordinationServer(runtime, { host: '127.0.0.1', port })
-  const comparison = new EnsembleComparison(runtime, { quorum: '', auth: [] })
+  const comparison = new EnsembleComparison(
+    runtime,
+    { quorum: '', auth: [] },
+    new AnswerCache(runtime.clock),
+  )
   const isForeign = async port => comparison.isForeign(await ask(port), await ask(ports.a[1]))
   expect([await isForeign(ports.a[0]), await isForeign(ports.b[1])]).toEqual([false, true])
 })

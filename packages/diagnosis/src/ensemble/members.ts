@@ -7,7 +7,7 @@ import { isWildcard, readQuorumRule } from '@baton/server/membership'
 import type { QuorumVerifier, QuorumServer } from '@baton/server'
 import { CommandFailure } from '@baton/runtime/command-errors'
 import { askRunningList } from '../status/ask-coordination-server.ts'
-import { haveDifferentTrees, needsOutsideComparison } from '../status/compare-trees.ts'
+import { haveDifferentTrees } from '../status/compare-trees.ts'
 import { orError } from '../status/or-error.ts'
 import { MemberSessions, type OwnAnswer, type ServerAccess } from './member-sessions.ts'
 import { followSameLeader, readZxidAfterSync, type ReadZxid } from './same-leader.ts'
@@ -84,7 +84,8 @@ async function compareTrees(
   const compare = async (member: Member): Promise<Member> => {
     const own = reached.find(one => one.member === member)
     if (leader === undefined || own === undefined || own === leader) return member
-    if (!needsOutsideComparison([member.software, leader.member.software])) return member
+    if (![member, leader.member].some(({ software }) => software.implementation === 'java'))
+      return member
     const differs = await haveDifferentTrees(runtime, [leader, own])
     return differs ? { ...member, hasOtherTree: true } : member
   }

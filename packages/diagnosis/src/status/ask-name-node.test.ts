@@ -4,8 +4,8 @@ import type { AddressInfo } from 'node:net'
 import { Configuration } from '@baton/hadoop'
 import { createNodeRuntime } from '@baton/runtime/node'
 import { expect, onTestFinished, test } from 'vitest'
-import { dataNodeReader } from './ask-name-node.ts'
-import { LastAnswers } from './last-answers.ts'
+import { askDataNodes } from './ask-name-node.ts'
+import { AnswerCache } from './answer-cache.ts'
 
 const COUNT = 300
 const { network } = createNodeRuntime()
@@ -33,14 +33,14 @@ test.each([
   ['they reach only one NameNode', [0, 1], [0, COUNT]],
 ])('in a large cluster, the DataNodes are counted correctly if %s', async (_, other, heard) => {
   const targets = await Promise.all([[COUNT, 120], other].map(nameNode))
-  const tools = { web: { clock, network }, lastAnswers: new LastAnswers(clock) }
-  const contacts = await dataNodeReader(tools, targets, clock)()
+  const tools = { web: { clock, network }, cache: new AnswerCache(clock) }
+  const contacts = await askDataNodes(tools, targets)
   expect(contacts.map(contact => contact?.heardCount)).toEqual(heard)
 })
 
 test('only a NameNode without DataNodes is asked for its number of blocks', async () => {
   const targets = await Promise.all([0, COUNT].map(liveCount => nameNode([0, 0, liveCount])))
-  const tools = { web: { clock, network }, lastAnswers: new LastAnswers(clock) }
-  const contacts = await dataNodeReader(tools, targets, clock)()
+  const tools = { web: { clock, network }, cache: new AnswerCache(clock) }
+  const contacts = await askDataNodes(tools, targets)
   expect(contacts.map(contact => contact.blockCount)).toEqual([1, undefined])
 })

@@ -9,7 +9,10 @@
  * A request that fails proves nothing.
  */
 import { askWord, readSrvr, ZooKeeperError, type ZooKeeper } from '@baton/client'
-import type { Address, Runtime, Software } from '@baton/runtime'
+import { parseAddress, type Address, type Runtime } from '@baton/runtime'
+import { isServing, valueOf } from '../core/status/facts/answers.ts'
+import type { CoordinationServerFacts } from '../core/status/facts/facts.ts'
+import type { AnswerCache } from './answer-cache.ts'
 import { orError } from './or-error.ts'
 
 const ZNODES_MAX = 200
@@ -20,15 +23,39 @@ const LIMIT = { timeoutMs: WALK_MS_MAX }
 /** Each server writes the znodes in here by itself. */
 const OWN_PATH = '/zookeeper'
 
-export interface ComparedServer {
+interface ComparedServer {
   readonly address: Address
   /** A session at this server, without a chroot. */
   readonly session: ZooKeeper
 }
 
-/** True if the two servers of one ensemble do not compare their digests with each other. */
-export function needsOutsideComparison(pair: readonly (Software | undefined)[]): boolean {
-  return pair.some(software => software?.implementation === 'java')
+export interface TreeTools {
+  readonly runtime: Pick<Runtime, 'network' | 'clock'>
+  readonly sessionAt: (address: string) => ZooKeeper | undefined
+  readonly cache: AnswerCache
+}
+
+/** Returns the addresses of those of `servers` whose tree is not their leader's. */
+export async function findDifferingTrees(
+  { runtime, sessionAt, cache }: TreeTools,
+  servers: readonly CoordinationServerFacts[],
+): Promise<readonly string[]> {
+  const [leader, rival] = servers.filter(({ answer }) => valueOf(answer)?.mode === 'leader')
+  if (leader === undefined || rival !== undefined) return []
+  const differs = async (server: CoordinationServerFacts): Promise<boolean> => {
+    const hasApache = [server, leader].some(({ software }) => software?.implementation === 'java')
+    if (server === leader || !isServing(server) || !hasApache) return false
+    const key = `${leader.address} ${server.address}`
+    const [one, other] = [leader, server].map(({ address }) => {
+      const session = sessionAt(address)
+      return session && { address: parseAddress(address), session }
+    })
+    if (one === undefined || other === undefined)
+      return cache.peek<boolean>('treeComparison', key) ?? false
+    return cache.reuse('treeComparison', key, () => haveDifferentTrees(runtime, [one, other]))
+  }
+  const found = await Promise.all(servers.map(differs))
+  return servers.filter((_, at) => found[at]).map(({ address }) => address)
 }
 
 /** True if two servers of one ensemble are proven to have different trees. */

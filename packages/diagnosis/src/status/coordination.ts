@@ -24,9 +24,9 @@ import { askCoordinationServer } from './ask-coordination-server.ts'
 import { changedEnsemble } from './changed-ensemble.ts'
 import { readElectionConfig } from './election-config.ts'
 import { ElectionWatch, membersIn } from './election-watch.ts'
-import { TreeWatch } from './tree-watch.ts'
+import { findDifferingTrees, type TreeTools } from './compare-trees.ts'
 import { EnsembleComparison } from './ensemble-comparison.ts'
-import type { LastAnswers } from './last-answers.ts'
+import type { AnswerCache } from './answer-cache.ts'
 import {
   collectServerLists,
   confirmList,
@@ -67,7 +67,7 @@ export interface Coordination {
   /** Returns the principals of the servers at which the user's Kerberos tickets are used. */
   readonly findPrincipals?: () => Promise<readonly ServiceNames[]>
   readonly ensemble?: EnsembleComparison
-  readonly trees?: TreeWatch
+  readonly trees?: TreeTools
   readonly names: SharedNames
   readonly sessions?: Pick<ServerSessions, 'ask' | 'forget'>
   readonly askElection: () => Promise<Answer<ElectionFacts>>
@@ -78,6 +78,7 @@ export interface Coordination {
 export async function openCoordination(
   { conf, nameservice, runtime, logIn, sessions, credential = 'ticketCache' }: CoordinationOptions,
   targets: readonly HaServiceTarget[],
+  cache: AnswerCache,
 ): Promise<Coordination> {
   const own = targets[0]?.conf ?? conf
   try {
@@ -106,8 +107,12 @@ export async function openCoordination(
         : cmd`baton zkcli -server ${config.quorum.replaceAll(/\s/g, '')} delete ${config.parentPath}/ActiveBreadCrumb`,
       tls: config.tls,
       findPrincipals,
-      ensemble: new EnsembleComparison(names.runtime, withLogin),
-      trees: new TreeWatch(withTls(names.runtime, config.tls), address => sessions.at(address)),
+      ensemble: new EnsembleComparison(names.runtime, withLogin, cache),
+      trees: {
+        runtime: withTls(names.runtime, config.tls),
+        sessionAt: address => sessions.at(address),
+        cache,
+      },
       askElection: () => election.ask(),
       askMembers: () => election.askMembers(),
       sessions: {
@@ -133,7 +138,7 @@ export async function openCoordination(
 export async function askCoordination(
   coordination: Coordination | undefined,
   runtime: Runtime,
-  lastAnswers: LastAnswers,
+  cache: AnswerCache,
 ): Promise<CoordinationFacts> {
   if (coordination === undefined) return { election: undefined, coordinationServers: [] }
   const { servers, chroot, tls, askElection, askMembers, sessions, names } = coordination
@@ -144,12 +149,12 @@ export async function askCoordination(
     const address = formatAddress(server)
     const state =
       states.get(address) ??
-      lastAnswers.orLast(address, askAgain(server), ({ answer }) => answer.kind !== 'answered')
+      cache.orLast(address, askAgain(server), ({ answer }) => answer.kind !== 'answered')
     states.set(address, state)
     return state
   }
   const [first, entries] = await Promise.all([
-    lastAnswers.orLastSilence('election', askElection()),
+    cache.orLastSilence('election', askElection()),
     Promise.all(servers.map(askState)),
     // A single name probably stands for all servers, and a lost one must not delay the status twice.
     servers.length === 1 &&
@@ -159,7 +164,7 @@ export async function askCoordination(
   const isServed = entries.every(({ answer }) => (valueOf(answer) ?? null) !== null)
   const election =
     first.kind === 'silent' && isServed
-      ? await lastAnswers.orLastSilence('election again', askElection())
+      ? await cache.orLastSilence('election again', askElection())
       : first
   // A caller can read the members even if the election is hidden.
   const seen =
@@ -172,7 +177,7 @@ export async function askCoordination(
     }
     if (seen === undefined && election.kind !== 'answered') return { ...server, own: election }
     const asked = sessions.ask(address).then(own => confirmList(secured, server, own))
-    return { ...server, own: await lastAnswers.orLast(`list of ${address}`, asked, () => true) }
+    return { ...server, own: await cache.orLast(`list of ${address}`, asked) }
   }
   const split = await names.split(seen?.config ?? '', { askState, askAgain, addList })
   const serversOf = (entry: CoordinationServerFacts) => split.get(entry.address) ?? [entry]
@@ -181,7 +186,7 @@ export async function askCoordination(
   // first, because each new session changes the zxids.
   const comparison = election.kind === 'answered' ? coordination.ensemble : undefined
   const ensemble: EnsembleFacts = comparison
-    ? await lastAnswers.orLast('ensemble', comparison.compare(listed), () => true)
+    ? await cache.orLast('ensemble', comparison.compare(listed))
     : { listed }
   const configured = await Promise.all(listed.map(async one => (one.own ? one : addList(one))))
   const member = ensemble.gap === undefined ? listed.find(isServing) : undefined
@@ -202,7 +207,7 @@ export async function askCoordination(
   const { lists, further } = await collectServerLists(runtime, asked, config, ask)
   // Servers of different ensembles have different trees, which another finding explains.
   const trees = ensemble.gap === undefined ? coordination.trees : undefined
-  const differing = (await trees?.findDiffering([...asked, ...further])) ?? []
+  const differing = trees ? await findDifferingTrees(trees, [...asked, ...further]) : []
   const addTree = (server: CoordinationServerFacts): CoordinationServerFacts =>
     differing.includes(server.address) ? { ...server, hasOtherTree: true } : server
   const added = changed.added.map(formatAddress)

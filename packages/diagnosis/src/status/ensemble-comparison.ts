@@ -17,13 +17,12 @@ import {
   type EnsembleFacts,
   type Gap,
 } from '../core/status/facts/facts.ts'
+import type { AnswerCache } from './answer-cache.ts'
 import { askCoordinationServer } from './ask-coordination-server.ts'
 
 /** A leader answers `sync` at once, and may apply a txn a moment after its followers. */
 const APPLY_MS = 200
 const CLOSE_WITHIN_MS = 500
-/** Repeated polls reuse a proof for this long, unless a server changes its mode. */
-const REUSE_MS = 30_000
 
 type Proof = Omit<EnsembleFacts, 'listed'>
 
@@ -35,10 +34,10 @@ interface Session {
 export class EnsembleComparison {
   readonly #runtime: Runtime
   readonly #access: ZooKeeperAccess
-  /** The recent proofs, by the addresses and modes of the compared servers. */
-  readonly #proofs = new Map<string, { untilMs: number; proof: Promise<Proof> }>()
+  readonly #cache: AnswerCache
 
-  constructor(runtime: Runtime, access: ZooKeeperAccess) {
+  constructor(runtime: Runtime, access: ZooKeeperAccess, cache: AnswerCache) {
+    this.#cache = cache
     this.#runtime = runtime
     this.#access = access
   }
@@ -63,19 +62,15 @@ export class EnsembleComparison {
     areRivals: boolean,
   ): Promise<Proof> {
     const modes = serving.map(({ address, answer }) => address + valueOf(answer)?.mode).join()
-    const now = this.#runtime.clock.now()
-    for (const [key, { untilMs }] of this.#proofs) if (now > untilMs) this.#proofs.delete(key)
-    const known = this.#proofs.get(modes)
-    if (known !== undefined) return known.proof
+    // A proof is reused unless a server changes its mode.
+    const known = this.#cache.peek<Proof>('sameLeader', modes)
+    if (known !== undefined) return known
     const servers = serving.map(({ address }) => parseAddress(address))
     const isInDoubt =
       areRivals ||
       (findGap(serving, serving) !== undefined &&
         findGap(serving, await this.#ask(servers)) !== undefined)
-    if (!isInDoubt) return {}
-    const proof = this.#prove(servers)
-    this.#proofs.set(modes, { untilMs: now + REUSE_MS, proof })
-    return proof
+    return isInDoubt ? this.#cache.reuse('sameLeader', modes, () => this.#prove(servers)) : {}
   }
 
   async #prove(servers: readonly Address[]): Promise<Proof> {

@@ -4,17 +4,17 @@ import { BadFencingConfigurationError, FENCING_METHODS_KEY, NodeFencer } from '@
 import { needsHost, showingOutput, type HaServiceTarget, type MethodRehearsal } from '@baton/zkfc'
 import type { FencingFacts } from '../core/status/facts/facts.ts'
 import { describeSpareMethod } from '../core/status/facts/answers.ts'
-import { atMostEvery } from './at-most-every.ts'
+import type { AnswerCache } from './answer-cache.ts'
 import { hasFuser, judgeForHadoop, readHadoopKeyFault } from './hadoop-fencing.ts'
 
 /** The time limit of a rehearsal (a dry run of the fencing methods), including an ssh login. */
 const WITHIN_MS = 5_000
-const EVERY_MS = 60_000
 /** Matches a custom fencing class, which only Hadoop's controllers can load. */
 const JAVA_CLASS = /^\s*[\w$]+(?:\.[\w$]+)+\s*(?:\(|$)/m
 
 export interface FencingRehearsalOptions {
   readonly runtime: Runtime
+  readonly cache: AnswerCache
   readonly environment: Readonly<Record<string, string | undefined>>
   /**
    * True if a controller on this host would have to fence the target. Other hosts may lack the ssh
@@ -38,17 +38,11 @@ export class FencingRehearsal {
   readonly #fencer: NodeFencer | undefined
   readonly #mistakes: readonly string[] = []
   readonly #whyNever: string | undefined
-  readonly #rehearsed: () => Promise<Rehearsed>
-  readonly #keyFault: () => ReturnType<typeof readHadoopKeyFault>
 
   constructor(target: HaServiceTarget, options: FencingRehearsalOptions) {
     this.#target = target
     this.#options = options
-    this.#rehearsed = atMostEvery(options.runtime.clock, EVERY_MS, () => this.#rehearse())
-    const { runtime, environment } = options
-    this.#keyFault = atMostEvery(runtime.clock, EVERY_MS, () =>
-      readHadoopKeyFault(runtime, target.conf, environment),
-    )
+    const { environment } = options
     const { namenodeId } = target.ref
     try {
       const quiet = { ...options.runtime, logger: silentLogger }
@@ -77,7 +71,7 @@ export class FencingRehearsal {
   async ask(whyNot: string | undefined, hadoopBeside?: string): Promise<FencingFacts> {
     const methods = this.#fencer?.methodNames ?? []
     const usesKey = hadoopBeside !== undefined && methods.some(needsHost)
-    const keyFault = usesKey ? await this.#keyFault() : undefined
+    const keyFault = usesKey ? await this.#readKeyFault() : undefined
     const lacksFuser = usesKey && !(await hasFuser(this.#options.runtime.disk))
     const hadoop = hadoopBeside !== undefined && {
       hadoop: { by: hadoopBeside, keyFault, lacksFuser },
@@ -90,7 +84,7 @@ export class FencingRehearsal {
     const { clock } = this.#options.runtime
     const why = this.#whyNever ?? whyNot
     const { found, atMs = clock.now() } =
-      why === undefined ? await this.#rehearsed() : NOT_REHEARSED
+      why === undefined ? await this.#rehearseRarely() : NOT_REHEARSED
     // A key that cannot be used needs no rehearsal to fail.
     if (found === undefined && keyFault?.kind !== 'unusable') {
       if (why !== undefined) return { ...known, failures: { kind: 'withheld', why } }
@@ -109,6 +103,17 @@ export class FencingRehearsal {
       spare: describeSpareMethod(tried),
       refusedChecks: tried.filter(({ isCheckRefused }) => isCheckRefused).map(describe),
     }
+  }
+
+  #readKeyFault(): ReturnType<typeof readHadoopKeyFault> {
+    const { runtime, environment, cache } = this.#options
+    const { conf, namenodeId } = this.#target
+    return cache.reuse('sshKey', namenodeId, () => readHadoopKeyFault(runtime, conf, environment))
+  }
+
+  #rehearseRarely(): Promise<Rehearsed> {
+    const { namenodeId } = this.#target
+    return this.#options.cache.reuse('fencingRehearsal', namenodeId, () => this.#rehearse())
   }
 
   async #rehearse(): Promise<Rehearsed> {

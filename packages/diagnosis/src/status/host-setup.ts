@@ -5,7 +5,7 @@ import { parseUnits, showCommand, type UnitProperties } from '@baton/runtime/uni
 import { hostOf } from '../core/status/facts/answers.ts'
 import { ANSWER_WITHIN_MS } from '../core/status/facts/facts.ts'
 import type { HostSetup, NameserviceFacts, Unit } from '../core/status/facts/facts.ts'
-import { atMostEvery } from './at-most-every.ts'
+import { AnswerCache } from './answer-cache.ts'
 import {
   directoryOfUnit,
   listOtherNameNodeHosts,
@@ -38,7 +38,6 @@ interface Wanted {
   readonly isHostShared: boolean
 }
 
-const ASKED_EVERY_MS = 2_000
 /** The names of Baton's units, and of those that distributions give the Java daemons. */
 const UNIT_NAMES: Readonly<Record<UnitKind, RegExp>> = {
   server: /^(?:baton-server|zookeeper)/,
@@ -85,13 +84,15 @@ export function unitsReader(
 ): ReadUnits {
   const env = { PATH: environment['PATH'] ?? '/usr/bin:/bin', LC_ALL: 'C' }
   const show = showCommand(ASKED_UNITS, PROPERTIES, ['--all'])
-  return atMostEvery(clock, ASKED_EVERY_MS, async () => {
+  const cache = new AnswerCache(clock)
+  const read: ReadUnits = async () => {
     const { stdout, timedOut } = await exec.run(show, { env, timeoutMs: ANSWER_WITHIN_MS })
     if (timedOut) return undefined
     return parseUnits(stdout, PROPERTIES)
       .filter(one => one.LoadState === 'loaded' && one.ExecStart?.at(-1)?.program !== FORWARDER)
       .sort((a, b) => rankUse(b) - rankUse(a))
-  })
+  }
+  return () => cache.reuse('units', '', read)
 }
 
 /** The returned function resolves with undefined if systemd does not answer in time. */

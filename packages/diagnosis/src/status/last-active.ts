@@ -18,14 +18,8 @@ import type {
   HeartbeatRecord,
   NameNodeIds,
 } from '@baton/zkfc'
-import { atMostEvery } from './at-most-every.ts'
+import { AnswerCache } from './answer-cache.ts'
 import type { LastActive } from '../core/status/facts/facts.ts'
-
-/**
- * How long the last active NameNode is cached. The event files are large, and change little during
- * an outage.
- */
-const ASKED_EVERY_MS = 5_000
 
 /** How much of the end of each event file is read, before all of it is. */
 const END_BYTES = [128 * 1024, 512 * 1024, 2048 * 1024]
@@ -45,15 +39,12 @@ export interface LastActiveOptions {
 export function lastActiveReader(
   options: LastActiveOptions,
 ): (reports: readonly ControllerReport[]) => Promise<LastActive | undefined> {
-  let cache: { readonly key: string; readonly read: () => ReturnType<typeof read> } | undefined
+  const cache = new AnswerCache(options.runtime.clock)
   return reports => {
     // The cached result belongs to an earlier outage if a NameNode has been active since.
     const key = reports.map(({ activeAtMs }) => activeAtMs).join()
-    if (cache?.key !== key) {
-      const { clock } = options.runtime
-      cache = { key, read: atMostEvery(clock, ASKED_EVERY_MS, () => read(options, reports)) }
-    }
-    return cache.read()
+    cache.forget('lastActive', other => other !== key)
+    return cache.reuse('lastActive', key, () => read(options, reports))
   }
 }
 

@@ -3,15 +3,12 @@ import { isBusy, reportOf, valueOf } from '../core/status/facts/answers.ts'
 import { ANSWER_WITHIN_MS, type NameNodeFacts } from '../core/status/facts/facts.ts'
 import { countMissingEdits } from '../core/status/evidence/readiness.ts'
 import type { NameNodeTools } from './ask-name-node.ts'
-import { atMostEvery } from './at-most-every.ts'
-
-/** By default, a NameNode caches its metrics for this time. */
-const READ_EVERY_MS = 10_000
 
 /** Finds out how fast the standbys that lag load edits. */
 export class LoadSpeeds {
   readonly #tools: NameNodeTools
-  readonly #readers = new Map<string, () => Promise<number | undefined>>()
+  /** The last speed that each NameNode has reported. Its metrics soon forget a load. */
+  readonly #known = new Map<string, number | undefined>()
 
   constructor(tools: NameNodeTools) {
     this.#tools = tools
@@ -31,17 +28,11 @@ export class LoadSpeeds {
     const { id, controller, webUrl } = node
     const reported = reportOf(controller)?.editLoading?.txnsPerSecond
     if (reported !== undefined || webUrl === undefined || isBusy(node)) return reported
-    const read = this.#readers.get(id) ?? this.#createReader(webUrl)
-    this.#readers.set(id, read)
-    return this.#tools.lastAnswers.orLast(`speed of ${id}`, read(), () => true)
-  }
-
-  #createReader(url: string): () => Promise<number | undefined> {
-    const { clock, web: access } = this.#tools
-    let known: number | undefined
-    return atMostEvery(clock, READ_EVERY_MS, async () => {
-      known = (await fetchLoadSpeed({ access, url }, ANSWER_WITHIN_MS)) ?? known
-      return known
+    const { cache, web: access } = this.#tools
+    return cache.reuseOrLast('loadSpeed', id, async () => {
+      const speed = await fetchLoadSpeed({ access, url: webUrl }, ANSWER_WITHIN_MS)
+      this.#known.set(id, speed ?? this.#known.get(id))
+      return this.#known.get(id)
     })
   }
 }

@@ -16,7 +16,6 @@ import {
   openWebClientTls,
   QJOURNAL_KEYS,
   QJournalProtocol,
-  RecentBeans,
   type Configuration,
   type InitiatorCredential,
   type LogIn,
@@ -42,7 +41,6 @@ import {
 import type { EventsPage, EventsRequest, HaServiceTarget, TakeoverVerdict } from '@baton/zkfc'
 import { completeAdvice } from '../core/advice.ts'
 import { CALL_LIMITS } from './answer-of.ts'
-import { atMostEvery } from './at-most-every.ts'
 import { findExitDuringScript } from './exit-during-script.ts'
 import { withoutSharedNames } from './shared-names.ts'
 import { askController } from './ask-controller.ts'
@@ -56,9 +54,9 @@ import {
   askStartTime,
   askState,
   awaitAnswer,
-  dataNodeReader,
-  manualFailoverReader,
-  storageReader,
+  askDataNodes,
+  askIsManual,
+  askStorage,
 } from './ask-name-node.ts'
 import type { NameNodeTools } from './ask-name-node.ts'
 import { askCoordination, openCoordination, type Coordination } from './coordination.ts'
@@ -77,11 +75,10 @@ import { areBeyondDoubt, NamespaceReader } from './namespace-reader.ts'
 import { PartyLists } from './party-lists.ts'
 import { withPlacement } from './placement.ts'
 import { isSuperuserAt, RemoteStalls } from './remote-stalls.ts'
-import { reuseInConsole } from './reused-beans.ts'
 import type { ServerSessions } from './server-sessions.ts'
 import { groupByHost, withoutRepeatedAnswers } from './shared-hosts.ts'
 import { StandbyComparison } from './standby-comparison.ts'
-import { LastAnswers } from './last-answers.ts'
+import { AnswerCache } from './answer-cache.ts'
 import { readOwnId } from '../core/check/identity-rules.ts'
 import { runsJava } from '../core/status/advice/commands.ts'
 import { isSuperuser } from '../core/status/evidence/denials.ts'
@@ -149,9 +146,6 @@ export interface Inspection {
   readonly web: NameNodeTools['web']
 }
 
-/** How long repeated polls reuse what a controller's events say about the exit of its NameNode. */
-const EXIT_REUSE_MS = 5_000
-
 type Asked = Omit<NameNodeFacts, 'fencing'>
 
 interface Part {
@@ -166,17 +160,12 @@ export class NameserviceWatch {
   readonly #tools: NameNodeTools
   /** Like `#tools`, but for the readings that every poll repeats. */
   readonly #pollTools: NameNodeTools
-  readonly #recent: RecentBeans | undefined
-  readonly #askIsManual: readonly (() => Promise<boolean | undefined>)[]
-  readonly #askStorage: readonly ReturnType<typeof storageReader>[]
-  readonly #askExit: readonly (() => Promise<NameNodeFacts['exitDuringScript']>)[]
   readonly #control: ControlClient
   readonly #parts: readonly Part[]
   readonly #stalls = new Map<string, RemoteStalls>()
   #isClosed = false
   readonly #coordination: Coordination | undefined
   readonly #journal: JournalPeers | undefined
-  readonly #askDataNodes: ReturnType<typeof dataNodeReader>
   readonly #comparison: StandbyComparison
   readonly #lists: PartyLists
   readonly #speeds: LoadSpeeds
@@ -193,6 +182,7 @@ export class NameserviceWatch {
     coordination: Coordination | undefined,
     journal: JournalPeers | undefined,
     httpsNetwork: Network | undefined,
+    cache: AnswerCache,
   ) {
     const { runtime, user, logIn, webTicket } = options
     this.#options = options
@@ -206,19 +196,10 @@ export class NameserviceWatch {
     })
     const simpleLogin = { userName: user, demandedBy: new Set<string>() }
     const web = { ...runtime, httpsNetwork, ticketFor: webTicket, simpleLogin }
-    this.#tools = { client, clock: runtime.clock, web, lastAnswers: new LastAnswers(runtime.clock) }
-    const recent = options.reusesBeans ? new RecentBeans(runtime.clock, reuseInConsole) : undefined
-    this.#recent = recent
+    this.#tools = { client, clock: runtime.clock, web, cache }
+    const recent = options.reusesBeans ? { read: cache.reuseBean.bind(cache) } : undefined
     this.#pollTools = { ...this.#tools, web: { ...web, recent } }
     const targets = parts.map(({ target }) => target)
-    this.#askDataNodes = dataNodeReader(this.#pollTools, targets, runtime.clock)
-    this.#askIsManual = targets.map(target => manualFailoverReader(this.#tools, target))
-    this.#askStorage = targets.map(target => storageReader(this.#tools, target))
-    this.#askExit = targets.map(({ namenodeId }) =>
-      atMostEvery(runtime.clock, EXIT_REUSE_MS, async () =>
-        findExitDuringScript((await this.askEvents(namenodeId, {}))?.events ?? []),
-      ),
-    )
     this.#comparison = new StandbyComparison(this.#tools, targets[0]?.conf ?? options.conf)
     this.#lists = new PartyLists(this.#pollTools, {
       runtime,
@@ -260,9 +241,10 @@ export class NameserviceWatch {
         createTarget(conf, { nameserviceId: nameservice, namenodeId }, runtime.network),
       ),
     )
-    const parts = await createParts(options, targets)
+    const cache = new AnswerCache(runtime.clock)
+    const parts = await createParts(options, targets, cache)
     const isAutomatic = isAutomaticFailoverEnabled(conf, nameservice)
-    const coordination = isAutomatic ? await openCoordination(options, targets) : undefined
+    const coordination = isAutomatic ? await openCoordination(options, targets, cache) : undefined
     const journal = await findJournalPeers(options)
     const httpsNetwork = await openHttpsNetwork(options)
     const addresses = targets.map(({ address }) => address)
@@ -272,7 +254,7 @@ export class NameserviceWatch {
       ...(journal?.all ?? []),
     ])
     await fetchTickets(options, targets, { coordination, journal })
-    return new NameserviceWatch(options, parts, coordination, journal, httpsNetwork)
+    return new NameserviceWatch(options, parts, coordination, journal, httpsNetwork, cache)
   }
 
   /** Without `stalls`, the status ignores them, and takes no samples of the NameNodes. */
@@ -295,7 +277,7 @@ export class NameserviceWatch {
   async #query(stalls: StallQuery | undefined): Promise<NameserviceStatus> {
     const { runtime, nameservice, conf, user, caller, command } = this.#options
     const { clock } = runtime
-    const { lastAnswers } = this.#tools
+    const { cache } = this.#tools
     const askedNameNodes = this.#askNameNodes()
     const askNamespaces = async (isInDoubt: boolean) => {
       const nodes = await askedNameNodes
@@ -307,16 +289,15 @@ export class NameserviceWatch {
       askedNameNodes
         .then(nodes => this.#comparison.addTo(nodes))
         .then(nodes => this.#speeds.addTo(nodes)),
-      askCoordination(this.#coordination, runtime, lastAnswers),
+      askCoordination(this.#coordination, runtime, cache),
       // Querying the JournalNodes can be slow, because those that seem to lag are queried twice. So
       // the previous answer may be used in place of a slow one.
       this.#journal &&
-        lastAnswers.orLast(
+        cache.orLast(
           'journal',
           askJournalNodes({ ...this.#tools, conf }, this.#journal, writer).then(nodes =>
             withoutRepeatedAnswers(runtime, nodes),
           ),
-          () => true,
         ),
     ])
     const reports = nameNodes.flatMap(({ controller }) => reportOf(controller) ?? [])
@@ -505,20 +486,21 @@ export class NameserviceWatch {
     if (this.#journal === undefined || further.length === 0) return { ...facts, lists }
     const peers = { ...this.#journal, all: further.map(address => parseAddress(address)) }
     const asked = askJournalNodes({ ...this.#tools, conf: this.#options.conf }, peers, writer)
-    const furtherJournalNodes = await this.#tools.lastAnswers.orLast(
-      further.join(),
-      asked,
-      () => true,
-    )
+    const furtherJournalNodes = await this.#tools.cache.orLast(further.join(), asked)
     return { ...facts, lists, furtherJournalNodes }
   }
 
   async #askNameNodes(): Promise<readonly NameNodeFacts[]> {
     const [answers, contacts] = await Promise.all([
       Promise.all(this.#parts.map((part, at) => this.#askNameNode(part, at))),
-      this.#askDataNodes(),
+      askDataNodes(
+        this.#pollTools,
+        this.#parts.map(({ target }) => target),
+      ),
     ])
-    this.#recent?.follow(answers.map(({ status }) => valueOf(status) ?? causeOf(status)))
+    this.#tools.cache.followNameNodes(
+      answers.map(({ status }) => valueOf(status) ?? causeOf(status)),
+    )
     const first = answers.map((node, at) => ({ ...node, dataNodes: contacts[at] }))
     const active = first.flatMap((node, at) => (isActive(node) ? [at] : []))
     const settled = active.length < 2 ? first : await this.#askActiveAgain(first, active)
@@ -544,7 +526,7 @@ export class NameserviceWatch {
           isControllerUser ? whyNot : "only the controllers' user can test them",
           this.#findHadoopFencer(found, node),
         )
-        const { lastAnswers } = this.#tools
+        const { cache } = this.#tools
         const isCounted = mustCount && valueOf(node.status)?.state === 'standby'
         const isWitness =
           isActive(node) &&
@@ -552,7 +534,7 @@ export class NameserviceWatch {
           found.some(one => valueOf(one.safeMode))
         const [rehearsal, pendingReportCount, missingBlockCount, checkpoint, storage] =
           await Promise.all([
-            lastAnswers.orLast(`fencing of ${node.id}`, asked, () => true),
+            cache.orLast(`fencing of ${node.id}`, asked),
             isCounted ? askPendingReportCount(this.#pollTools, target) : undefined,
             isWitness ? askMissingBlockCount(this.#tools, target) : undefined,
             isActive(node) && !isBusy(node) && node.lastTxid.kind === 'answered'
@@ -561,7 +543,7 @@ export class NameserviceWatch {
             node.software?.implementation === 'java' &&
             node.status.kind === 'answered' &&
             !isBusy(node)
-              ? this.#askStorage[at]?.()
+              ? askStorage(this.#tools, target)
               : undefined,
           ])
         return {
@@ -577,15 +559,15 @@ export class NameserviceWatch {
   }
 
   async #askNameNode({ target }: Part, at: number): Promise<Omit<Asked, 'dataNodes'>> {
-    const { lastAnswers } = this.#tools
+    const { cache } = this.#tools
     const { conf, nameservice, wantsOutput } = this.#options
     const otherNameservices = getNameServiceIds(conf).filter(one => one !== nameservice)
     const id = target.ref.namenodeId
     const [own, isManual, controller] = await Promise.all([
       askNameNode(this.#pollTools, target),
-      this.#coordination && this.#askIsManual[at]?.(),
+      this.#coordination && askIsManual(this.#tools, target),
       this.#coordination &&
-        lastAnswers.orLast(
+        cache.orLast(
           `controller of ${id}`,
           askController(this.#control, target.zkfcAddress, { wantsOutput, otherNameservices }),
           ({ answer }) => answer.kind !== 'answered',
@@ -601,13 +583,13 @@ export class NameserviceWatch {
     const mayTakeOver = !isLate(status) && valueOf(status)?.state !== 'active'
     const takeover =
       mayTakeOver && report
-        ? await lastAnswers.orLast(`takeover by ${id}`, this.#askTakeover(target), () => true)
+        ? await cache.orLast(`takeover by ${id}`, this.#askTakeover(target))
         : undefined
     // The exit calls the failover off, so the report shows neither fencing nor a last failover.
     const hasExited = isRefused(status) && report?.namenodeId === id
     return {
       id,
-      exitDuringScript: hasExited ? await this.#askExit[at]?.() : undefined,
+      exitDuringScript: hasExited ? await this.#askExit(id) : undefined,
       address: formatAddress(target.address),
       host: target.address.host,
       webUrl: target.web,
@@ -618,6 +600,12 @@ export class NameserviceWatch {
       status,
       controller: controller === undefined ? undefined : { address, ...controller, takeover },
     }
+  }
+
+  #askExit(id: string): Promise<NameNodeFacts['exitDuringScript']> {
+    return this.#tools.cache.reuse('exitDuringScript', id, async () =>
+      findExitDuringScript((await this.askEvents(id, {}))?.events ?? []),
+    )
   }
 
   #withNamespaceIds<T extends Asked>(nodes: readonly T[]): Promise<readonly T[]> {
@@ -746,6 +734,7 @@ async function findJournalPeers({
 async function createParts(
   options: NameserviceWatchOptions,
   targets: readonly HaServiceTarget[],
+  cache: AnswerCache,
 ): Promise<readonly Part[]> {
   const { runtime, environment } = options
   const isLocal = await Promise.all(targets.map(({ address }) => isThisHost(options, address.host)))
@@ -756,6 +745,7 @@ async function createParts(
       isLocal: isLocal[at] === true,
       fencing: new FencingRehearsal(target, {
         runtime,
+        cache,
         environment,
         isOurs,
         wantsOutput: options.wantsOutput,

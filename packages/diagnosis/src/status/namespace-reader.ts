@@ -8,21 +8,18 @@ import type { Namespace, NameNodeFacts } from '../core/status/facts/facts.ts'
 import { isSameNamespace } from '../core/status/evidence/identity.ts'
 import { CALL_LIMITS, toAnswer } from './answer-of.ts'
 import type { NameNodeTools } from './ask-name-node.ts'
-import { atMostEvery } from './at-most-every.ts'
 
-/** A namespace changes only while its NameNode is stopped, which a poll rarely misses. */
-const EVERY_MS = 60_000
 const VERSION_BYTES_MAX = 65_536
 
 type Asked = Pick<NameNodeFacts, 'status' | 'lastTxid' | 'namespace'>
-type Read = () => Promise<Namespace | undefined>
 
 export class NamespaceReader {
   readonly #tools: NameNodeTools
   readonly #target: HaServiceTarget
   /** Present if the NameNode belongs to this host. */
   readonly #disk: Disk | undefined
-  #cached: { readonly byWeb: Read; readonly byRpc: Read } | undefined
+  /** True if the NameNode has reported its state since it was last silent. */
+  #hasAnswered = false
 
   constructor(tools: NameNodeTools, target: HaServiceTarget, disk: Disk | undefined) {
     this.#tools = tools
@@ -32,15 +29,18 @@ export class NamespaceReader {
 
   /** Reads the web port, which needs no lock. A stopped NameNode of this host has its files read. */
   async read({ status, lastTxid }: Asked): Promise<Namespace | undefined> {
-    if (status.kind === 'silent') this.#cached = undefined
+    const { cache } = this.#tools
+    const { namenodeId: id } = this.#target
+    if (status.kind === 'silent') {
+      this.#hasAnswered = false
+      cache.forget('namespace', key => key === id)
+      cache.forget('namespaceId', key => key === id)
+    }
     if (isRefused(status)) return this.#readVersionFile()
     if (status.kind !== 'answered') return undefined
-    const { clock } = this.#tools
-    this.#cached ??= {
-      byWeb: atMostEvery(clock, EVERY_MS, () => this.#askWeb()),
-      byRpc: atMostEvery(clock, EVERY_MS, () => this.#askRpc()),
-    }
-    return lastTxid.kind === 'answered' ? this.#cached.byWeb() : undefined
+    this.#hasAnswered = true
+    if (lastTxid.kind !== 'answered') return undefined
+    return cache.reuse('namespace', id, () => this.#askWeb())
   }
 
   /**
@@ -48,7 +48,11 @@ export class NamespaceReader {
    * call waits for the NameNode's lock and occupies a handler meanwhile, so it is made only in doubt.
    */
   async complete(node: Asked): Promise<Namespace | undefined> {
-    return (isBusy(node) ? undefined : await this.#cached?.byRpc()) ?? node.namespace
+    if (isBusy(node) || !this.#hasAnswered) return node.namespace
+    const { namenodeId: id } = this.#target
+    return (
+      (await this.#tools.cache.reuse('namespaceId', id, () => this.#askRpc())) ?? node.namespace
+    )
   }
 
   async #askWeb(): Promise<Namespace | undefined> {

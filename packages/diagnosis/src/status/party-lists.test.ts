@@ -1,6 +1,6 @@
 import { Simulation } from '@baton/simulation'
 import { expect, test } from 'vitest'
-import { LastAnswers } from './last-answers.ts'
+import { AnswerCache } from './answer-cache.ts'
 import { PartyLists } from './party-lists.ts'
 
 const tell = value => ({ kind: 'answered', value })
@@ -18,7 +18,7 @@ async function read(reportWith, { known = {}, lastTxid = FORBIDDEN } = {}) {
   }
   const results = []
   sim.host('h1').spawn('status', async runtime => {
-    const tools = { lastAnswers: new LastAnswers(runtime.clock) }
+    const tools = { cache: new AnswerCache(runtime.clock) }
     const lists = new PartyLists(tools, { runtime, localAddresses: [sim.host('h1').ip] })
     results.push(await lists.read([node], { asked, configured: asked, ...known }))
   })

@@ -40,8 +40,6 @@ const NOT_REPORTED = {
 export class PartyLists {
   readonly #tools: NameNodeTools
   readonly #viewpoint: Viewpoint
-  /** The configured names for each reported list. They change only with a restart. */
-  readonly #names = new Map<string, Addresses>()
 
   constructor(tools: NameNodeTools, viewpoint: Viewpoint) {
     this.#tools = tools
@@ -58,7 +56,7 @@ export class PartyLists {
     )
     const ofNameNodes = running.map(async (node): Promise<Told> => {
       const query = this.#askNameNode(node, asked.journalnode)
-      const answer = await this.#tools.lastAnswers.orLast(`list of ${node.id}`, query, () => true)
+      const answer = await this.#tools.cache.orLast(`list of ${node.id}`, query)
       return { part: 'journalnode', party: 'namenode', node, answer }
     })
     const all = [...(await Promise.all(ofNameNodes)), ...nodes.flatMap(readController)]
@@ -121,15 +119,14 @@ export class PartyLists {
   /** The reported IP addresses may be outdated or translated. A transition resolves the names anew. */
   async #askNames(web: WebEndpoint, reported: Addresses): Promise<Addresses> {
     const key = `${web.url} ${reported.join()}`
-    const known = this.#names.get(key)
-    if (known !== undefined) return known
-    const keys = await fetchKeys(web, SHARED_EDITS)
-    if (!keys.ok) return reported
-    const names = journalNodesIn(keys.value.get(SHARED_EDITS)?.value ?? '')
+    const { cache } = this.#tools
+    const names = await cache.reuse('journalNodeNames', key, async () => {
+      const keys = await fetchKeys(web, SHARED_EDITS)
+      return keys.ok ? journalNodesIn(keys.value.get(SHARED_EDITS)?.value ?? '') : undefined
+    })
+    if (names === undefined) cache.forget('journalNodeNames', other => other === key)
     // One name may stand for all JournalNodes.
-    const found = names.length === reported.length ? names : reported
-    this.#names.set(key, found)
-    return found
+    return names?.length === reported.length ? names : reported
   }
 }
 

@@ -3,7 +3,7 @@ import { createServer } from 'node:http'
 import { Configuration } from '@baton/hadoop'
 import { createNodeRuntime } from '@baton/runtime/node'
 import { expect, onTestFinished, test } from 'vitest'
-import { LastAnswers } from './last-answers.ts'
+import { AnswerCache } from './answer-cache.ts'
 import { StandbyComparison } from './standby-comparison.ts'
 
 const { network } = createNodeRuntime()
@@ -45,7 +45,7 @@ test.each([
 ])(
   'a DataNode that a standby lacks after %i s, with the safe mode "%s", counts as %s',
   async (uptimeSeconds, safeMode, kind) => {
-    const tools = { clock, web: { clock: stopped, network }, lastAnswers: new LastAnswers(stopped) }
+    const tools = { clock, web: { clock: stopped, network }, cache: new AnswerCache(stopped) }
     const [, standby] = await new StandbyComparison(tools, Configuration.fromEntries([])).addTo([
       await nameNode('active', { 'forgotten:9866': { lastContact: 1 } }, uptimeSeconds),
       await nameNode('standby', {}, uptimeSeconds, safeMode),
@@ -61,7 +61,7 @@ test.each([
   [['Decommissioned', 'In Service'], undefined],
   [[], undefined],
 ])('DataNodes in the states %j are all withdrawn: %s', async (states, expected) => {
-  const tools = { clock, web: { clock: stopped, network }, lastAnswers: new LastAnswers(stopped) }
+  const tools = { clock, web: { clock: stopped, network }, cache: new AnswerCache(stopped) }
   const dataNodes = Object.fromEntries(
     states.map((adminState, n) => [`dn${n}:9866`, { lastContact: 1, adminState }]),
   )

@@ -27,10 +27,7 @@ import { findOverdueEdits } from '../core/comparison/tailing.ts'
 import { isBusy, reportOf, valueOf, whyNot } from '../core/status/facts/answers.ts'
 import { ANSWER_WITHIN_MS, type NameNodeFacts } from '../core/status/facts/facts.ts'
 import type { NameNodeTools } from './ask-name-node.ts'
-import { atMostEvery } from './at-most-every.ts'
 
-/** The answers can have megabytes, so a status that is polled every second reuses them. */
-const COMPARE_EVERY_MS = 30_000
 /** A DataNode tries every 5 s to reach a NameNode that has just started. */
 const REGISTERED_WITHIN_MS = 15_000
 /** Safe mode suggests a long start, but a DataNode that is missing can also keep it on for ever. */
@@ -53,12 +50,11 @@ function graceMsOf(standby: NameNodeFacts): number {
 }
 
 export class StandbyComparison {
-  readonly #tools: Pick<NameNodeTools, 'web' | 'clock' | 'lastAnswers'>
+  readonly #tools: Pick<NameNodeTools, 'web' | 'clock' | 'cache'>
   readonly #staleIntervalMs: number
-  #readers = new Map<string, () => Promise<Comparison>>()
 
   constructor(
-    tools: Pick<NameNodeTools, 'web' | 'clock' | 'lastAnswers'>,
+    tools: Pick<NameNodeTools, 'web' | 'clock' | 'cache'>,
     conf: HaServiceTarget['conf'],
   ) {
     this.#tools = tools
@@ -71,12 +67,15 @@ export class StandbyComparison {
    */
   async addTo(nodes: readonly NameNodeFacts[]): Promise<readonly NameNodeFacts[]> {
     const [active, second] = nodes.filter(({ status }) => valueOf(status)?.state === 'active')
+    const { cache } = this.#tools
     // An answer is reused only while every poll sees both NameNodes in the same state.
-    const earlier = this.#readers
-    this.#readers = new Map()
+    const used = new Set<string>()
+    const forgetUnused = (): void => cache.forget('standbyComparison', key => !used.has(key))
     const hasStandIn = nodes.some(({ software }) => software?.implementation === 'baton')
-    if (active === undefined || second !== undefined || hasStandIn) return nodes
-    const { clock, lastAnswers } = this.#tools
+    if (active === undefined || second !== undefined || hasStandIn) {
+      forgetUnused()
+      return nodes
+    }
     let hasOnlyWithdrawnDataNodes = false
     const compared = nodes.map(async node => {
       if (valueOf(node.status)?.state !== 'standby') return node
@@ -88,14 +87,18 @@ export class StandbyComparison {
           differences: [unread(`the settings and the DataNodes of ${silent.id}`, why)],
         }
       }
-      const key = `comparison of ${node.id} with ${active.id}, ${graceMsOf(node)}`
-      const read =
-        earlier.get(key) ?? atMostEvery(clock, COMPARE_EVERY_MS, () => this.#compare(active, node))
-      this.#readers.set(key, read)
-      const { differences, areAllWithdrawn } = await lastAnswers.orLast(key, read(), () => true)
+      const key = `${node.id} with ${active.id}, ${graceMsOf(node)}`
+      used.add(key)
+      const compare = () => this.#compare(active, node)
+      const { differences, areAllWithdrawn } = await cache.reuseOrLast(
+        'standbyComparison',
+        key,
+        compare,
+      )
       hasOnlyWithdrawnDataNodes ||= areAllWithdrawn
       return { ...node, differences }
     })
+    forgetUnused()
     return (await Promise.all(compared)).map(node =>
       node === active && hasOnlyWithdrawnDataNodes ? { ...node, hasOnlyWithdrawnDataNodes } : node,
     )

@@ -19,7 +19,7 @@ export interface BeanQuery {
 export interface WebAccess extends HttpAccess {
   /** Is called after every request to `/jmx`, with the URL of the web port. */
   readonly onRead?: (url: string, failure: JmxFailure | undefined) => void
-  /** Answers in place of the server where it can: see `RecentBeans`. */
+  /** Answers in place of the server where it can. The controllers act on what they read, so they have none. */
   readonly recent?:
     | { read(url: string, query: BeanQuery, ask: () => Promise<BeanAnswer>): Promise<BeanAnswer> }
     | undefined
