@@ -1,7 +1,7 @@
 /** `baton ensemble`: shows the membership of an ensemble, and changes it without downtime. */
 import { parseConnectString, ZooKeeperError } from '@baton/client'
 import type { ZooKeeper } from '@baton/client'
-import { sleep, softwareText } from '@baton/runtime'
+import { sleep, softwareText, UNKNOWN_SOFTWARE } from '@baton/runtime'
 import { changedMembership, readQuorumText } from '@baton/server'
 import { readQuorumRule } from '@baton/server/membership'
 import type { QuorumVerifier, QuorumServer } from '@baton/server'
@@ -13,11 +13,12 @@ import {
   behindBy,
   assessQuorum,
   describeQuorum,
-  clientAddressText,
+  modeOf,
+  problemOf,
   judgeEnsemble,
   servingIds,
-} from '@baton/diagnosis/ensemble/members'
-import type { Ensemble, Member, QuorumState, ServerAccess } from '@baton/diagnosis/ensemble/members'
+} from '@baton/diagnosis/ensemble'
+import type { ListedServer, Membership, QuorumState, ServerAccess } from '@baton/diagnosis/ensemble'
 import { CommandFailure, UnusableArgument } from '@baton/runtime/command-errors'
 import { printJson, table } from '../shared/io/print.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
@@ -61,7 +62,7 @@ async function showStandalone(run: Invocation<Options>, reach: ServerAccess): Pr
     )
   }
   const member = await askStandalone(reach, address)
-  const hasQuorum = member.problem === undefined
+  const hasQuorum = problemOf(member) === undefined
   const summary = hasQuorum
     ? 'This is a single server. If it fails, nothing can be written.'
     : 'This is a single server, and it is not healthy.'
@@ -86,14 +87,14 @@ export function runReplace(run: Invocation<Options>): Promise<number> {
 
 // The functions below print the members of the ensemble.
 
-function printEnsemble(run: Invocation<Options>, ensemble: Ensemble): void {
+function printEnsemble(run: Invocation<Options>, ensemble: Membership): void {
   const { list, members } = ensemble
   printMembers(run, members, { version: list.version, ...judgeEnsemble(ensemble) })
 }
 
 function printMembers(
   { io, options }: Invocation<Options>,
-  members: readonly Member[],
+  members: readonly ListedServer[],
   { version, summary, ...quorum }: QuorumState & { version: number; summary: string },
 ): void {
   if (options.json === true) {
@@ -102,22 +103,22 @@ function printMembers(
       ...quorum,
       servers: members.map(member => ({
         id: member.sid,
-        clients: clientAddressText(member),
+        clients: member.address,
         votes: member.votes,
-        mode: member.mode ?? null,
+        mode: modeOf(member) ?? null,
         writesBehind: behindBy(member, members) ?? null,
-        problem: problemOf(member) ?? null,
-        software: member.software,
+        problem: describeProblem(member) ?? null,
+        software: member.software ?? UNKNOWN_SOFTWARE,
       })),
     })
   }
   const rows = members.map(member => [
     String(member.sid),
-    clientAddressText(member),
+    member.address,
     member.votes ? 'votes' : 'observes',
-    member.mode ?? (member.isUnknown ? 'unknown' : 'down'),
-    problemOf(member) ?? behindText(behindBy(member, members)),
-    softwareText(member.software),
+    modeOf(member) ?? (member.isUnknown ? 'unknown' : 'down'),
+    describeProblem(member) ?? behindText(behindBy(member, members)),
+    softwareText(member.software ?? UNKNOWN_SOFTWARE),
   ])
   const head = ['SERVER', 'CLIENTS', 'VOTE', 'STATE', 'DATA', 'SOFTWARE']
   io.stdout(table([head, ...rows], detectPage(io)))
@@ -127,8 +128,10 @@ function printMembers(
 
 const OTHER_TREE_ADVICE = `If the difference lasts for more than a minute, follow "When the servers' data differs" in deploy/zookeeper.md.\n`
 
-function problemOf({ problem, hasOtherTree }: Member): string | undefined {
-  return problem ?? (hasOtherTree && "its data differs from the leader's")
+function describeProblem(member: ListedServer): string | undefined {
+  return (
+    problemOf(member) ?? (member.hasOtherTree ? "its data differs from the leader's" : undefined)
+  )
 }
 
 function behindText(count: number | undefined): string {
@@ -194,7 +197,7 @@ function checkQuorumAfterChange(
   { io }: Invocation<Options>,
   before: QuorumVerifier,
   after: QuorumVerifier,
-  members: readonly Member[],
+  members: readonly ListedServer[],
 ): void {
   const present = servingIds(members)
   const { hasQuorum, toleratesAnother } = assessQuorum(after, present)
@@ -204,7 +207,7 @@ function checkQuorumAfterChange(
     assessQuorum(before, present).toleratesAnother &&
     assessQuorum(after, after.voters).toleratesAnother
   if (hasQuorum && !isAvoidable) return printWarnings(io, [quorumText])
-  const unasked = members.filter(({ clients }) => clients === undefined).map(({ sid }) => sid)
+  const unasked = members.filter(({ address }) => address === '').map(({ sid }) => sid)
   const remedy =
     unasked.length === 0
       ? 'Start or remove the missing servers first'
@@ -243,24 +246,25 @@ const REFUSALS: Readonly<Record<string, string>> = {
 async function untilInSync(
   { io, runtime }: Invocation<Options>,
   server: QuorumServer,
-  { list, reach }: Ensemble & { readonly reach: ServerAccess },
+  { list, reach }: Membership & { readonly reach: ServerAccess },
 ): Promise<void> {
   const { clock } = runtime
   const endMs = clock.now() + SYNC_MS_MAX
   let lastState = ''
   for (;;) {
-    const member = await askMember(reach, server, undefined)
-    if (member.mode !== undefined && member.mode !== 'standalone') return
-    if (member.clients === undefined) {
+    const member = await askMember(reach, server)
+    const mode = modeOf(member)
+    if (mode !== undefined && mode !== 'standalone') return
+    if (member.address === '') {
       throw new UnusableArgument(
         `server.${server.sid} has no client port:`,
         'append ;2181 to the line',
       )
     }
-    const state = member.problem ?? 'it runs in standalone mode'
-    if (member.isSilent || member.mode === 'standalone' || clock.now() >= endMs) {
+    const state = problemOf(member) ?? 'it runs in standalone mode'
+    if (member.answer.kind === 'silent' || mode === 'standalone' || clock.now() >= endMs) {
       throw new CommandFailure(
-        `server ${server.sid} at ${clientAddressText(member)}: ${state}.`,
+        `server ${server.sid} at ${member.address}: ${state}.`,
         `Start it with a zoo.cfg that has its own line and those of the current servers (${formatIds(list)}), then run this again; nothing was changed`,
       )
     }

@@ -1,5 +1,7 @@
 import { ZooKeeper, type BeginSaslLogin } from '@baton/client'
-import { formatAddress, type Address, type Runtime } from '@baton/runtime'
+import type { Address, Runtime } from '@baton/runtime'
+import type { OwnConfig } from '../core/status/facts/facts.ts'
+import { serverIdOf } from '../status/server-sessions.ts'
 
 export const ANSWER_MS_MAX = 3000
 
@@ -16,11 +18,8 @@ export interface ServerAccess {
 }
 
 /** What a server tells in a session. */
-export interface OwnAnswer {
+export interface OwnAnswer extends OwnConfig {
   readonly session: ZooKeeper
-  /** The lowest byte of the server's id, with which each of its session ids begins. */
-  readonly sid: number
-  readonly config: string
 }
 
 /** Keeps one session at each address, because the beginning and the end of a session are writes. */
@@ -38,10 +37,9 @@ export class MemberSessions {
   }
 
   /** Rejects with `ZooKeeperError` if the server gives this caller no session. */
-  ask(address: Address): Promise<OwnAnswer> {
-    const text = formatAddress(address)
-    const answer = this.#answers.get(text) ?? this.open(text)
-    this.#answers.set(text, answer)
+  ask(address: string): Promise<OwnAnswer> {
+    const answer = this.#answers.get(address) ?? this.open(address)
+    this.#answers.set(address, answer)
     return answer
   }
 
@@ -53,8 +51,7 @@ export class MemberSessions {
     this.#opened.push(session)
     try {
       const { data } = await session.getConfig({ timeoutMs: ANSWER_MS_MAX })
-      const sid = Number(BigInt.asUintN(64, session.session?.id ?? 0n) >> 56n)
-      return { session, sid, config: String(data ?? '') }
+      return { session, sid: serverIdOf(session), config: String(data ?? '') }
     } catch (error) {
       await session.close()
       throw error

@@ -1,7 +1,8 @@
 import { formatAddress, parseAddress } from '@baton/runtime'
 import { readQuorumText } from '@baton/server'
 import { expect, test } from 'vitest'
-import { describeQuorum, findClientAddresses, judgeEnsemble } from './members.ts'
+import { describeQuorum, judgeEnsemble } from '../core/ensemble.ts'
+import { findClientAddresses } from './members.ts'
 
 test.each([
   [3, 3, 'any one of them'],
@@ -81,11 +82,12 @@ test.each([1, 2, 3])(
 
 test.each([
   [{ isUnknown: true }, true, 'It is unknown whether it survives another failure'],
-  [{ isSilent: true }, false, 'nothing can be written'],
+  [{}, false, 'nothing can be written'],
 ])('if two of three servers are %j, hasQuorum is %s', (state, hasQuorum, text) => {
   const list = readQuorumText(lines(['zk', 'zk', 'zk']))
-  const others = [2, 3].map(sid => ({ sid, votes: true, problem: 'no answer', ...state }))
-  expect(judgeEnsemble({ list, members: [{ sid: 1, votes: true }, ...others] })).toEqual({
+  const leader = { sid: 1, votes: true, answer: { kind: 'answered', value: { mode: 'leader' } } }
+  const others = [2, 3].map(sid => ({ sid, votes: true, answer: { kind: 'silent' }, ...state }))
+  expect(judgeEnsemble({ list, members: [leader, ...others] })).toEqual({
     hasQuorum,
     toleratesAnother: false,
     summary: expect.stringContaining(text),

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { followSameLeader } from './same-leader.ts'
+import { compareLeaders } from './same-leader.ts'
 
 const clock = {
   after: (_, run) => {
@@ -8,30 +8,21 @@ const clock = {
   },
 }
 
+const compare = (ours, theirs, write) =>
+  compareLeaders(clock, { ours, theirs, write, pausesMs: [2, 8] })
+
 test('a server of another ensemble is recognized, even if it happens to have the same zxid', async () => {
   for (let foreign = 5; foreign < 15; foreign++) {
     let zxid = 10
     const ours = async () => zxid
-    const found = await followSameLeader(
-      clock,
-      ours,
-      [ours, async () => foreign],
-      async () => zxid++,
-    )
-    expect(found).toEqual([true, false])
+    const found = await compare(ours, [ours, async () => foreign], async () => zxid++)
+    expect(found).toEqual(['same', foreign > 10 ? 'ahead' : 'behind'])
   }
 })
 
 test('a server that applies each write a moment late follows the same leader', async () => {
   const late = [9, 9, 10, 10, 11]
   let zxid = 10
-  const theirs = [async () => late.shift()]
-  expect(
-    await followSameLeader(
-      clock,
-      async () => zxid,
-      theirs,
-      async () => zxid++,
-    ),
-  ).toEqual([true])
+  const ours = async () => zxid
+  expect(await compare(ours, [async () => late.shift()], async () => zxid++)).toEqual(['same'])
 })

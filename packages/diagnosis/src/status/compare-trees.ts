@@ -10,7 +10,8 @@
  */
 import { askWord, readSrvr, ZooKeeperError, type ZooKeeper } from '@baton/client'
 import { parseAddress, type Address, type Runtime } from '@baton/runtime'
-import { isServing, valueOf } from '../core/status/facts/answers.ts'
+import { valueOf } from '../core/status/facts/answers.ts'
+import { isServing } from '../core/status/evidence/server-members.ts'
 import type { CoordinationServerFacts } from '../core/status/facts/facts.ts'
 import type { AnswerCache } from './answer-cache.ts'
 import { orError } from './or-error.ts'

@@ -12,7 +12,8 @@ import {
 } from '@baton/runtime'
 import { withTicketLogin, type HaServiceTarget } from '@baton/zkfc'
 import { chooseConfig } from '../core/status/evidence/leader-list.ts'
-import { isServing, valueOf } from '../core/status/facts/answers.ts'
+import { valueOf } from '../core/status/facts/answers.ts'
+import { isServing } from '../core/status/evidence/server-members.ts'
 import type { Answer, CoordinationServerFacts, ElectionFacts } from '../core/status/facts/facts.ts'
 import type {
   EnsembleFacts,

@@ -1,35 +1,27 @@
 /*
- * Finds out whether the servers of `ha.zookeeper.quorum` share their writes. Names cannot show that,
- * because one server may have several addresses. Modes cannot either, because the list may omit a
- * leader, and a deposed leader keeps its mode for a while.
- *
- * The proof is that after a `sync`, a server has every zxid that its ensemble had before. That needs
- * a session at each server, so it is tried only if the answers to `srvr` raise a doubt.
+ * Finds out whether the servers of `ha.zookeeper.quorum` share their writes. The proof needs a session
+ * at each server, so it is tried only if the answers to `srvr` raise a doubt.
  */
 import { withTls, ZooKeeper, ZooKeeperError } from '@baton/client'
-import { formatAddress, parseAddress, sleep, type Address, type Runtime } from '@baton/runtime'
+import { parseAddress, type Runtime } from '@baton/runtime'
 import { zooKeeperAccess, type ZooKeeperAccess } from '@baton/zkfc'
-import { isServing, valueOf } from '../core/status/facts/answers.ts'
+import { valueOf } from '../core/status/facts/answers.ts'
+import { isServing } from '../core/status/evidence/server-members.ts'
 import { findGap, hasRivalModes } from '../core/status/evidence/ensemble.ts'
 import {
   ANSWER_WITHIN_MS,
   type CoordinationServerFacts,
   type EnsembleFacts,
-  type Gap,
 } from '../core/status/facts/facts.ts'
 import type { AnswerCache } from './answer-cache.ts'
 import { askCoordinationServer } from './ask-coordination-server.ts'
+import { orError } from './or-error.ts'
+import { compareLeaders, readZxidAfterSync, type Relation } from '../ensemble/same-leader.ts'
 
-/** A leader answers `sync` at once, and may apply a txn a moment after its followers. */
-const APPLY_MS = 200
+const PAUSES_MS = [200]
 const CLOSE_WITHIN_MS = 500
 
 type Proof = Omit<EnsembleFacts, 'listed'>
-
-interface Session {
-  readonly server: Address
-  readonly zookeeper: ZooKeeper
-}
 
 export class EnsembleComparison {
   readonly #runtime: Runtime
@@ -65,65 +57,77 @@ export class EnsembleComparison {
     // A proof is reused unless a server changes its mode.
     const known = this.#cache.peek<Proof>('sameLeader', modes)
     if (known !== undefined) return known
-    const servers = serving.map(({ address }) => parseAddress(address))
+    const addresses = serving.map(({ address }) => address)
     const isInDoubt =
       areRivals ||
       (findGap(serving, serving) !== undefined &&
-        findGap(serving, await this.#ask(servers)) !== undefined)
-    return isInDoubt ? this.#cache.reuse('sameLeader', modes, () => this.#prove(servers)) : {}
+        findGap(serving, await Promise.all(addresses.map(one => this.#ask(one)))) !== undefined)
+    return isInDoubt ? this.#cache.reuse('sameLeader', modes, () => this.#prove(addresses)) : {}
   }
 
-  async #prove(servers: readonly Address[]): Promise<Proof> {
-    const sessions = servers.map(server => ({ server, zookeeper: this.#open(server) }))
+  async #prove(addresses: readonly string[]): Promise<Proof> {
+    const sessions = new Map(addresses.map(address => [address, this.#open(address)]))
     try {
-      const [first, ...others] = await keepSynced(sessions)
-      if (first === undefined || others.length === 0) return {}
-      const gap = await this.#findGapAfterSync(servers, [first, ...others])
-      if (gap !== undefined) return { gap }
-      // Copies of one database may have the same zxid. The end of a session is a write to one of them.
-      await first.zookeeper.close()
-      const later = await this.#findGapAfterSync(servers, others)
-      return later === undefined
-        ? { areInStep: others.length + 1 === servers.length }
-        : { gap: later }
+      const synced = await keepSynced(sessions)
+      // Any server could be the reference, but the newest needs the fewest requests.
+      const [newest] = [...synced].toSorted(([, a], [, b]) => b.lastZxidSeen - a.lastZxidSeen)
+      if (newest === undefined || synced.size < 2) return {}
+      const [reference] = newest
+      const others = addresses.filter(address => address !== reference)
+      const read = async (address: string): Promise<number> => {
+        const session = synced.has(address) ? sessions.get(address) : undefined
+        if (session !== undefined) return readZxidAfterSync(session, ANSWER_WITHIN_MS)
+        return Number(valueOf((await this.#ask(address)).answer)?.zxid ?? 0)
+      }
+      // The end of a session is a write. It comes first, because a server may limit the connections.
+      const renewSession = async (): Promise<void> => {
+        await sessions.get(reference)?.close()
+        sessions.set(reference, this.#open(reference))
+      }
+      const toProof = (relations: readonly Relation[]): Proof => {
+        const being = (relation: Relation) => others.filter((_, at) => relations[at] === relation)
+        const [ahead = reference] = being('ahead')
+        const lagging = [
+          ...being('behind'),
+          ...(ahead === reference ? [] : [reference, ...being('same')]),
+        ]
+        const lacking = addresses.filter(one => synced.has(one) && lagging.includes(one))
+        if (lacking.length > 0) return { gap: { ahead, behind: lacking } }
+        return {
+          areInStep: synced.size === addresses.length && being('same').length === others.length,
+        }
+      }
+      const relations = await compareLeaders(this.#runtime.clock, {
+        ours: () => read(reference),
+        theirs: others.map(address => () => read(address)),
+        pausesMs: PAUSES_MS,
+        write: first => (toProof(first).gap ? undefined : renewSession()),
+      })
+      return toProof(relations)
     } finally {
-      await Promise.all(sessions.map(({ zookeeper }) => zookeeper.close()))
+      await Promise.all([...sessions.values()].map(session => session.close()))
     }
   }
 
-  async #findGapAfterSync(
-    servers: readonly Address[],
-    sessions: readonly Session[],
-  ): Promise<Gap | undefined> {
-    const before = await this.#ask(servers)
-    const [synced] = await Promise.all([keepSynced(sessions), sleep(this.#runtime.clock, APPLY_MS)])
-    return findGap(before, await this.#ask(synced.map(({ server }) => server)))
+  #ask(address: string): Promise<CoordinationServerFacts> {
+    return askCoordinationServer(withTls(this.#runtime, this.#access.tls), parseAddress(address))
   }
 
-  #ask(servers: readonly Address[]): Promise<readonly CoordinationServerFacts[]> {
-    const runtime = withTls(this.#runtime, this.#access.tls)
-    return Promise.all(servers.map(server => askCoordinationServer(runtime, server)))
-  }
-
-  #open(server: Address): ZooKeeper {
+  #open(address: string): ZooKeeper {
     return new ZooKeeper({
       runtime: this.#runtime,
-      ...zooKeeperAccess({ ...this.#access, quorum: formatAddress(server) }),
+      ...zooKeeperAccess({ ...this.#access, quorum: address }),
       closeTimeoutMs: CLOSE_WITHIN_MS,
     })
   }
 }
 
-/** Returns the sessions whose `sync` has succeeded. The other servers prove nothing. */
-async function keepSynced(sessions: readonly Session[]): Promise<readonly Session[]> {
-  const synced = sessions.map(async session => {
-    try {
-      await session.zookeeper.sync('/', { timeoutMs: ANSWER_WITHIN_MS })
-      return [session]
-    } catch (error) {
-      if (error instanceof ZooKeeperError) return []
-      throw error
-    }
-  })
-  return (await Promise.all(synced)).flat()
+type Sessions = ReadonlyMap<string, ZooKeeper>
+
+/** Returns the sessions whose `sync` has succeeded. The lag of another server proves nothing. */
+async function keepSynced(sessions: Sessions): Promise<Sessions> {
+  const results = await Promise.all(
+    [...sessions.values()].map(one => orError(one.sync('/', { timeoutMs: ANSWER_WITHIN_MS }))),
+  )
+  return new Map([...sessions].filter((_, at) => !(results[at] instanceof ZooKeeperError)))
 }

@@ -16,7 +16,8 @@ import {
   listServerLists,
   votersIn,
 } from '../core/status/evidence/server-lists.ts'
-import { isServing, portOf } from '../core/status/facts/answers.ts'
+import { portOf } from '../core/status/facts/answers.ts'
+import { isServing } from '../core/status/evidence/server-members.ts'
 import { isStandalone } from '../core/status/evidence/ensemble.ts'
 import { ANSWER_WITHIN_MS } from '../core/status/facts/facts.ts'
 import type { Answer, CoordinationServerFacts, OwnConfig } from '../core/status/facts/facts.ts'
@@ -87,8 +88,12 @@ export class ServerSessions {
 
 async function readConfig(zookeeper: ZooKeeper): Promise<OwnConfig> {
   const found = await orAbsent(zookeeper.getConfig({ timeoutMs: READ_WITHIN_MS }))
-  const sid = Number(BigInt.asUintN(64, zookeeper.session?.id ?? 0n) >> 56n)
-  return { sid, config: String(found?.data ?? '') }
+  return { sid: serverIdOf(zookeeper), config: String(found?.data ?? '') }
+}
+
+/** Returns the lowest byte of the server's id, with which each of its session ids begins. */
+export function serverIdOf({ session }: ZooKeeper): number {
+  return Number(BigInt.asUintN(64, session?.id ?? 0n) >> 56n)
 }
 
 /** Replaces the list in the znode of Apache's leader, which may be outdated, if it answers `conf`. */

@@ -11,6 +11,7 @@ import {
 import { isSerious } from '../comparison/differences.ts'
 import { isMajority } from '../spare/majority.ts'
 import { locate } from '../status/evidence/daemons.ts'
+import { findFaultIn } from '../status/evidence/server-members.ts'
 import { describeDoubt } from '../status/evidence/readiness.ts'
 import { transitionCommand } from '../status/advice/observer-commands.ts'
 import { ruleOf } from '../status/rules/index.ts'
@@ -355,9 +356,7 @@ function runChecks(
   const { id, state, isHealthy, isInSafeMode, obstacle } = to
   // A lag is the last of all obstacles, so it hides no other.
   const isReady = (allowLag && obstacle?.kind === 'lag') || to.isReady
-  const serving = coordinationServers.filter(
-    ({ mode, isDiskFull, isDiskHung }) => mode !== null && !isDiskFull && !isDiskHung,
-  ).length
+  const serving = coordinationServers.filter(one => findFaultIn(one) === undefined).length
   const fault = findings.find(one => one.fencingOf === from.id && !ruleOf(one).allowsFencing)
   return [
     {

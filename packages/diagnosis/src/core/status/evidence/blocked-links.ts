@@ -1,6 +1,7 @@
 /** Compares what a standby's controller reaches with what this host reaches. */
 import type { UnreachedMember } from '@baton/zkfc'
-import { isServing, reportOf } from '../facts/answers.ts'
+import { reportOf } from '../facts/answers.ts'
+import { mayServe } from './server-members.ts'
 import type { NameNodeFacts, NameserviceFacts } from '../facts/facts.ts'
 import { refusesNewWriter } from './journal-faults.ts'
 
@@ -16,9 +17,7 @@ export function findBlockedLinks(
   const { coordinationServers, furtherServers = [] } = facts
   const counting = {
     journalnode: [...journalNodes, ...furtherJournalNodes].filter(one => !refusesNewWriter(one)),
-    server: [...coordinationServers, ...furtherServers].filter(
-      one => one.answer.kind === 'withheld' || isServing(one),
-    ),
+    server: [...coordinationServers, ...furtherServers].filter(mayServe),
   }
   return (standby.controller?.takeover?.unreached ?? [])
     .map(member => ({ ...member, address: respell(facts, standby, member) }))

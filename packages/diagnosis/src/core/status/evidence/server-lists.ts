@@ -9,7 +9,7 @@ import { correctLeaderList } from './leader-list.ts'
 type Servers = readonly CoordinationServerFacts[]
 
 /** A session id has only the lowest byte of its server's id. */
-const SIDS_IN_SESSIONS = 256
+export const SIDS_IN_SESSIONS = 256
 const UNPARSABLE = { why: 'Baton cannot parse it', isLasting: true, isUnparsable: true }
 
 export function configOf({ own }: CoordinationServerFacts): string | undefined {

@@ -1,7 +1,51 @@
-/** Decides which coordination servers could vote. Their own lists say which of them do. */
-import { hasDiskFault, valueOf } from '../facts/answers.ts'
+/** Decides whether a coordination server counts for a quorum. The servers' lists say which of them vote. */
+import { valueOf, whyNot } from '../facts/answers.ts'
 import type { CoordinationServerFacts } from '../facts/facts.ts'
 import type { Member } from '../../spare/cluster.ts'
+
+export type ServerFault =
+  | 'silent'
+  | 'withheld'
+  | 'diskHung'
+  | 'diskFull'
+  | 'receivesSnapshot'
+  | 'noLeader'
+
+/** What a server has answered. The JSON of a status has the same fields. */
+interface ServerState extends Pick<
+  CoordinationServerFacts,
+  'isDiskHung' | 'isDiskFull' | 'isReceivingSnapshot'
+> {
+  readonly mode: string | null
+}
+
+/** Returns why a server does not count, or undefined if it does. */
+export function findServerFault(server: CoordinationServerFacts): ServerFault | undefined {
+  const { answer } = server
+  if (answer.kind !== 'answered') return answer.kind
+  return findFaultIn({ ...server, mode: answer.value?.mode ?? null })
+}
+
+export function findFaultIn(state: ServerState): ServerFault | undefined {
+  if (state.isDiskHung) return 'diskHung'
+  if (state.isDiskFull) return 'diskFull'
+  if (state.isReceivingSnapshot) return 'receivesSnapshot'
+  return state.mode === null || state.mode === 'read-only' ? 'noLeader' : undefined
+}
+
+export function isServing(server: CoordinationServerFacts): boolean {
+  return findServerFault(server) === undefined
+}
+
+/** True unless the server is seen not to count. A denial is a fact about the caller. */
+export function mayServe(server: CoordinationServerFacts): boolean {
+  return server.answer.kind === 'withheld' || isServing(server)
+}
+
+/** True if a coordination server cannot store writes, although it may answer. */
+export function hasDiskFault({ isDiskFull, isDiskHung }: CoordinationServerFacts): boolean {
+  return isDiskFull === true || isDiskHung === true
+}
 
 export function viewServers(
   servers: readonly CoordinationServerFacts[],
@@ -12,7 +56,8 @@ export function viewServers(
   return servers.map((server): Member => {
     const { address, software, answer, isUnlisted } = server
     const isRefusing = answer.kind === 'withheld'
-    const fault = findFault(server, voters.length) ?? (isSplit && 'may belong to another ensemble')
+    const fault =
+      describeFault(server, voters.length) ?? (isSplit && 'may belong to another ensemble')
     return {
       address,
       isHere: isHere(server),
@@ -26,13 +71,12 @@ export function viewServers(
   })
 }
 
-function findFault(server: CoordinationServerFacts, voterCount: number): string | undefined {
+function describeFault(server: CoordinationServerFacts, voterCount: number): string | undefined {
   const { answer } = server
-  if (answer.kind === 'withheld') return `does not tell this caller its state (${answer.why})`
-  if (answer.kind === 'silent') return `does not report its state (${answer.why})`
+  const fault = findServerFault(server)
+  if (fault === 'withheld') return `does not tell this caller its state (${whyNot(answer)})`
+  if (fault === 'silent') return `does not report its state (${whyNot(answer)})`
   if (hasDiskFault(server)) return 'cannot write to its disk'
-  const mode = answer.value?.mode ?? ''
-  const serves =
-    ['leader', 'follower', 'observer'].includes(mode) || (mode === 'standalone' && voterCount === 1)
-  return serves ? undefined : 'is not in a quorum'
+  const isApart = valueOf(answer)?.mode === 'standalone' && voterCount !== 1
+  return fault === undefined && !isApart ? undefined : 'is not in a quorum'
 }

@@ -1,7 +1,7 @@
 /** Helpers that read what a NameNode, a controller or another server answered to a status query. */
 import { requiresOperator, showingOutput } from '@baton/zkfc'
 import type { ControllerProblem, ControllerReport, FencingProof } from '@baton/zkfc'
-import type { Answer, CoordinationServerFacts, Evidence, NameNodeFacts } from './facts.ts'
+import type { Answer, Evidence, NameNodeFacts } from './facts.ts'
 import type { NameserviceFacts } from './facts.ts'
 
 export function reportOf(controller: NameNodeFacts['controller']): ControllerReport | undefined {
@@ -145,16 +145,6 @@ export function isRefused(answer: Answer<unknown>): boolean {
 
 export function isUnresolved(answer: Answer<unknown>): boolean {
   return answer.kind === 'silent' && answer.isUnknownHost === true
-}
-
-export function isServing(server: CoordinationServerFacts): boolean {
-  const mode = valueOf(server.answer)?.mode
-  return mode !== undefined && mode !== 'read-only' && !hasDiskFault(server)
-}
-
-/** True if a coordination server cannot store writes, although it may answer. */
-export function hasDiskFault({ isDiskFull, isDiskHung }: CoordinationServerFacts): boolean {
-  return isDiskFull === true || isDiskHung === true
 }
 
 export function joinIds(nodes: readonly Pick<NameNodeFacts, 'id'>[]): string {

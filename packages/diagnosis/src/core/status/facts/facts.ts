@@ -9,6 +9,7 @@ import type {
   WebRefusal,
 } from '@baton/hadoop'
 import type { Address, SlowLookup, Software } from '@baton/runtime'
+import type { QuorumVerifier } from '@baton/server'
 import type { ControllerReport, MethodRehearsal, Pause, TakeoverVerdict } from '@baton/zkfc'
 import type { Difference } from '../../comparison/differences.ts'
 import type { MemberList } from '../../spare/cluster.ts'
@@ -461,6 +462,22 @@ export interface CoordinationServerFacts {
   readonly isUnlisted?: boolean
   /** The ids of the NameNodes that run on the same host. */
   readonly sharesHostWith?: readonly string[]
+}
+
+/** A server of one `server.N` line. Its `address` is empty if its client port is unknown. */
+export interface ListedServer extends CoordinationServerFacts {
+  readonly sid: number
+  readonly votes: boolean
+  /** Why the answer at its address cannot be taken for its own. */
+  readonly doubt?: string
+  /** Present if the server cannot be asked, so that it may well be working. */
+  readonly isUnknown?: true
+}
+
+/** The list with which an ensemble runs, and the answers of its servers. */
+export interface Membership {
+  readonly list: QuorumVerifier
+  readonly members: readonly ListedServer[]
 }
 
 export interface ServingServerFacts {

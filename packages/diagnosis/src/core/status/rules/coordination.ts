@@ -2,17 +2,8 @@
 import { majorityOf } from '@baton/journal'
 import { cmd, durationText, zkfcCmd } from '@baton/runtime'
 import { about } from '../../subjects.ts'
-import {
-  hasDiskFault,
-  isDown,
-  isRefused,
-  hostOf,
-  isLate,
-  isServing,
-  reportOf,
-  valueOf,
-  whyNot,
-} from '../facts/answers.ts'
+import { isDown, isRefused, hostOf, isLate, reportOf, valueOf, whyNot } from '../facts/answers.ts'
+import { hasDiskFault, isServing } from '../evidence/server-members.ts'
 import { commandForLog, firewallOf, restartThere, runsJava } from '../advice/commands.ts'
 import { NO_ANSWER, type CoordinationServerFacts, type NameNodeFacts } from '../facts/facts.ts'
 import { runsInPods } from '../evidence/pod-names.ts'

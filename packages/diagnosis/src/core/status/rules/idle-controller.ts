@@ -1,6 +1,7 @@
 /** Advice for a controller that runs, but does not make its standby active, or would not. */
 import { ageText } from '@baton/runtime'
-import { hasDiskFault, listProblems, reportOf } from '../facts/answers.ts'
+import { listProblems, reportOf } from '../facts/answers.ts'
+import { hasDiskFault } from '../evidence/server-members.ts'
 import { commandForLog, commandOn } from '../advice/commands.ts'
 import type { NameNodeFacts } from '../facts/facts.ts'
 import { isChangingServer } from '../evidence/readiness.ts'

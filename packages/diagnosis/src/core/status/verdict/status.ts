@@ -27,10 +27,10 @@ import {
   isBusy,
   isLate,
   isRefused,
-  isServing,
   valueOf,
   whyNot,
 } from '../facts/answers.ts'
+import { isServing } from '../evidence/server-members.ts'
 import { withAdverseFacts } from '../findings/adverse-facts.ts'
 import { markConsequences } from '../findings/consequences.ts'
 import { isDenied, listDenials } from '../evidence/denials.ts'
