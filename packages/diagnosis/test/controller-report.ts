@@ -5,6 +5,7 @@ export function completeReport({ health = {}, ...fields }) {
     ...{ fencingProofs: [], fencingRuns: [], sessionTimeoutMs: 0, sessionSinceMs: fields.atMs },
     places: ['nn1', 'nn2', 'nn3'].map(namenodeId => ({ namenodeId })),
     health: { leftMs: null, ...health },
+    session: { state: 'connected' },
     ...fields,
   }
 }

@@ -7,9 +7,8 @@ import type { View } from '@baton/setup'
 import { findOwnNameNodes } from '@baton/host/daemons/local-daemons'
 import type { Login } from '../shared/cluster/command-login.ts'
 import { ipcClients } from '../shared/cluster/ipc-clients.ts'
-import { viewCluster } from '../shared/cluster/view-cluster.ts'
 import type { CliIo } from '../shared/io/cli-io.ts'
-import { queryStatuses, withWatches } from '../shared/cluster/watches.ts'
+import { queryStanding, queryStatuses, withWatches } from '../shared/cluster/watches.ts'
 
 const CALL_MS = 20_000
 
@@ -20,7 +19,7 @@ export function readServerConfig(io: CliIo, file: string): Promise<ServerConfig>
 }
 
 export async function viewHdfs(io: CliIo, conf: Configuration, login: Login): Promise<View> {
-  const { nameservices, otherJournals } = await viewCluster(io, {
+  const { nameservices, otherJournals } = await queryStanding(io, {
     conf,
     login,
     asksForUpgrade: true,

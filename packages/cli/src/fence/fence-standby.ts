@@ -6,10 +6,9 @@ import { judgeTestFence, type FenceScope, type FenceVerdict } from '@baton/diagn
 import { needsHost } from '@baton/zkfc'
 import { confirm, requireOffered } from '@baton/hadoop'
 import { batonCmd, formatAddress, NetworkError, sleep } from '@baton/runtime'
-import { viewCluster } from '../shared/cluster/view-cluster.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import { unlessInterrupted } from '../shared/io/cli-io.ts'
-import { queryStatuses, withWatches } from '../shared/cluster/watches.ts'
+import { queryStanding, queryStatuses, withWatches } from '../shared/cluster/watches.ts'
 import type { TestReport } from './test-report.ts'
 import type { Subject, TestSite } from './test-subjects.ts'
 
@@ -98,10 +97,10 @@ async function runMethods(
 async function judge(site: TestSite, subject: Subject): Promise<FenceVerdict> {
   const { target, from, address } = subject
   const options = { conf: site.conf, beside: formatAddress(address) }
-  let cluster = await viewCluster(site.io, options)
+  let cluster = await queryStanding(site.io, options)
   if (cluster.nameservices.some(({ journalnode }) => journalnode?.some(({ doubt }) => doubt))) {
     await sleep(site.runtime.clock, EDIT_WITHIN_MS)
-    cluster = await viewCluster(site.io, { ...options, before: cluster })
+    cluster = await queryStanding(site.io, { ...options, before: cluster })
   }
   const verdict = judgeTestFence(cluster, target)
   if (!verdict.ok || from !== undefined) return verdict

@@ -1,33 +1,37 @@
 /** Finds and reads the journals that the host's JournalNode keeps beside those of the status. */
 import { ConfigurationError, getNameNodeIds, webUrl } from '@baton/hadoop'
 import { peersOf, readEditsDirectories, type JournalPeers } from '@baton/journal'
-import { DiskError, formatAddress, type Disk } from '@baton/runtime'
+import { DiskError, formatAddress, maxOf, type Disk } from '@baton/runtime'
 import { ABANDONED_JOURNALS } from '../core/known-keys.ts'
-import type { ClusterView, OtherJournal } from '../core/spare/cluster.ts'
-import { isAbandoned, viewJournalNodes } from '../core/spare-view/journal-members.ts'
-import type { JournalReading, Seat } from '../core/spare-view/journal-members.ts'
+import type {
+  JournalReading,
+  JournalSeat,
+  Observation,
+  OtherJournalReading,
+} from '../core/status/facts/observation.ts'
 import { causeOf, isRefused, valueOf } from '../core/status/facts/answers.ts'
 import { locate } from '../status/shared-hosts.ts'
-import { isJournalId } from './journal-metrics.ts'
+import { isJournalId, type StopTools } from './journal-metrics.ts'
 import { askChannels, compareTxids, readJournal, type JournalSource } from './read-journal.ts'
-import type { Survey } from './survey.ts'
 
+/** A standby or a SecondaryNameNode rolls the edit log at least every hour, by default. */
+const ABANDONED_AFTER_MS = 24 * 3_600_000
 /** The NameNode has no open segment, or its web port is closed. */
 const NOT_WRITING: ReadonlySet<unknown> = new Set(['starting', 'noWeb'])
 
 export async function findOtherJournals(
-  survey: Survey,
+  tools: StopTools,
   judged: readonly JournalReading[],
   webUrls: JournalSource['webUrls'],
-): Promise<Pick<ClusterView, 'otherJournals' | 'mayKeepMore'>> {
+): Promise<Pick<Observation, 'otherJournals' | 'mayKeepMore'>> {
   const seats = listSeats(judged)
   const own = seats.filter(({ isHere, called }) => isHere && !(called && isRefused(called.answer)))
   const mayKeepMore = own.some(({ metrics }) => metrics.kind !== 'answered')
-  const configured = await listConfigured(survey)
+  const configured = await listConfigured(tools)
   const ids = new Set([
     ...configured.map(({ journalId }) => journalId),
     ...(mayKeepMore ? seats : own).flatMap(({ metrics }) => valueOf(metrics)?.journalIds ?? []),
-    ...(mayKeepMore ? await listStored(survey) : []),
+    ...(mayKeepMore ? await listStored(tools) : []),
   ])
   for (const { id } of judged) ids.delete(id)
   const journals = [...ids].map(async id => {
@@ -36,14 +40,14 @@ export async function findOtherJournals(
     const keepers = seats.filter(({ metrics }) => valueOf(metrics)?.journalIds.includes(id) ?? true)
     const addresses = peers?.all.map(formatAddress) ?? keepers.map(({ address }) => address)
     const named = addresses.map(address => ({ address }))
-    const writerUrl = await findWriter(survey, peers?.nameServiceId)
-    return viewJournal(survey, { id, named, writerUrl, webUrls })
+    const writerUrl = await findWriter(tools, peers?.nameServiceId)
+    return readOtherJournal(tools, { id, named, writerUrl, webUrls })
   })
   return { otherJournals: await Promise.all(journals), mayKeepMore }
 }
 
 /** Lists each JournalNode once, without the silent addresses to which no NameNode writes. */
-function listSeats(journals: readonly JournalReading[]): readonly Seat[] {
+function listSeats(journals: readonly JournalReading[]): readonly JournalSeat[] {
   const seats = journals.flatMap(({ seats, report }) =>
     seats.filter(
       one => report?.kind !== 'answered' || one.channel || one.metrics.kind !== 'silent',
@@ -52,32 +56,49 @@ function listSeats(journals: readonly JournalReading[]): readonly Seat[] {
   return [...new Map(seats.map(seat => [seat.channel?.address ?? seat.address, seat])).values()]
 }
 
-async function viewJournal(survey: Survey, source: JournalSource): Promise<OtherJournal> {
-  const { conf, runtime } = survey
+async function readOtherJournal(
+  tools: StopTools,
+  source: JournalSource,
+): Promise<OtherJournalReading> {
+  const { conf, runtime } = tools
   const { id } = source
-  const journal = await readJournal(survey, source)
-  if (journal.report?.kind === 'answered')
-    return { id, writer: 'asked', members: viewJournalNodes(journal) }
+  const journal = await readJournal(tools, source)
+  if (journal.report?.kind === 'answered') return { ...journal, writer: 'asked' }
   const isDeclared = conf.getTrimmedStrings(ABANDONED_JOURNALS.key).includes(id)
   if (isDeclared || isAbandoned(journal, runtime.clock.wallTime()))
-    return { id, writer: 'abandoned', members: viewJournalNodes(journal) }
-  const seats = await compareTxids(survey, source, journal.seats)
-  return { id, writer: 'unknown', members: viewJournalNodes({ ...journal, seats }) }
+    return { ...journal, writer: 'abandoned' }
+  const seats = await compareTxids(tools, source, journal.seats)
+  return { ...journal, seats, writer: 'unknown' }
+}
+
+/** True if the metrics show that no NameNode relies on this host's copy of a journal. */
+export function isAbandoned({ id, seats }: JournalReading, nowMs: number): boolean {
+  const writtenAtMs = ({ metrics }: JournalSeat): number =>
+    valueOf(metrics)?.journals.get(id)?.writtenAtMs ?? 0
+  const isLongAgo = (atMs: number): boolean => atMs === 0 || nowMs - atMs > ABANDONED_AFTER_MS
+  const isUnused = (seat: JournalSeat): boolean => {
+    const metrics = valueOf(seat.metrics)
+    if (metrics === undefined) return false
+    // The journal may have moved to other JournalNodes, which still write.
+    const isLeftOut = isLongAgo(Math.max(writtenAtMs(seat), metrics.startedAtMs ?? nowMs))
+    return isLeftOut || isLongAgo(maxOf(seats.map(writtenAtMs)))
+  }
+  return seats.filter(({ isHere }) => isHere).every(isUnused)
 }
 
 /** Lists the journals of the site files that have a JournalNode on the host. */
-async function listConfigured(survey: Survey): Promise<readonly JournalPeers[]> {
+async function listConfigured(tools: StopTools): Promise<readonly JournalPeers[]> {
   // `baton check` reports an invalid URI. One name for all JournalNodes does not list them.
-  const journals = peersOf(survey.conf, () => {}).filter(({ isResolved }) => !isResolved)
+  const journals = peersOf(tools.conf, () => {}).filter(({ isResolved }) => !isResolved)
   const { isHere } = await locate(
-    survey,
+    tools,
     journals.flatMap(({ all }) => all.map(formatAddress)),
   )
   return journals.filter(({ all }) => all.map(formatAddress).some(isHere))
 }
 
 /** Lists the journals on this host's disk. If the caller may not, the answer names that limit. */
-async function listStored({ conf, runtime, beside }: Survey): Promise<readonly string[]> {
+async function listStored({ conf, runtime, beside }: StopTools): Promise<readonly string[]> {
   if (beside !== undefined) return []
   try {
     const { common, own } = readEditsDirectories(conf)
@@ -103,12 +124,12 @@ async function listJournalsIn(disk: Disk, directory: string): Promise<readonly s
 }
 
 /** Returns the web port of the NameNode that writes, or else of one that may. It need have no standby. */
-async function findWriter(survey: Survey, name: string | undefined): Promise<string | undefined> {
+async function findWriter(tools: StopTools, name: string | undefined): Promise<string | undefined> {
   if (name === undefined) return undefined
-  const ids = getNameNodeIds(survey.conf, name)
+  const ids = getNameNodeIds(tools.conf, name)
   try {
-    const urls = (ids.length === 0 ? [''] : ids).map(id => webUrl(survey.conf, name, id))
-    const reports = await Promise.all(urls.map(url => askChannels(survey, url)))
+    const urls = (ids.length === 0 ? [''] : ids).map(id => webUrl(tools.conf, name, id))
+    const reports = await Promise.all(urls.map(url => askChannels(tools, url)))
     const writing = reports.findIndex(({ kind }) => kind === 'answered')
     const unknown = reports.findIndex(report => !NOT_WRITING.has(causeOf(report)))
     return urls[writing] ?? urls[unknown]

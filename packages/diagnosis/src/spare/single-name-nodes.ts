@@ -1,14 +1,14 @@
 /** Finds the nameservices without HA, which the status leaves out. */
 import { clientRpcAddress, getNameNodeIds, getNameServiceIds } from '@baton/hadoop'
 import { formatAddress, NetworkError, type Address } from '@baton/runtime'
-import type { SingleNameNode } from '../core/spare/cluster.ts'
+import type { SingleNameNode } from '../core/status/facts/observation.ts'
 import { ANSWER_WITHIN_MS } from '../core/status/facts/facts.ts'
 import { locate } from '../status/shared-hosts.ts'
-import type { Survey } from './survey.ts'
+import type { StopTools } from './journal-metrics.ts'
 
 /** Returns those whose only NameNode may run on the host. */
-export async function findSingleNameNodes(survey: Survey): Promise<readonly SingleNameNode[]> {
-  const { conf } = survey
+export async function findSingleNameNodes(tools: StopTools): Promise<readonly SingleNameNode[]> {
+  const { conf } = tools
   const internal = conf.getTrimmedStrings('dfs.internal.nameservices')
   const names = getNameServiceIds(conf).filter(name => getNameNodeIds(conf, name).length === 0)
   const found = names.map(async (nameservice): Promise<readonly SingleNameNode[]> => {
@@ -16,13 +16,13 @@ export async function findSingleNameNodes(survey: Survey): Promise<readonly Sing
     if (rpc === undefined)
       return internal.length === 0 || internal.includes(nameservice) ? [{ nameservice }] : []
     const address = formatAddress(rpc)
-    const { isHere } = await locate(survey, [address])
-    return isHere(address) && (await mayListen(survey, rpc)) ? [{ nameservice, address }] : []
+    const { isHere } = await locate(tools, [address])
+    return isHere(address) && (await mayListen(tools, rpc)) ? [{ nameservice, address }] : []
   })
   return (await Promise.all(found)).flat()
 }
 
-async function mayListen({ runtime }: Survey, address: Address): Promise<boolean> {
+async function mayListen({ runtime }: StopTools, address: Address): Promise<boolean> {
   try {
     const connection = await runtime.network.connect(address, { timeoutMs: ANSWER_WITHIN_MS })
     connection.close()

@@ -9,7 +9,7 @@ import { listDataNodes } from './survey-cluster.ts'
 const runtime = createNodeRuntime()
 /** No request times out. */
 const web = { network: runtime.network, clock: { now: () => 0, after: () => () => {} } }
-const survey = { runtime, web, conf: Configuration.fromEntries([]), localAddresses: ['127.0.0.1'] }
+const tools = { runtime, web, conf: Configuration.fromEntries([]), localAddresses: ['127.0.0.1'] }
 
 async function serve(beansAt) {
   const server = createServer(({ url }, response) =>
@@ -29,15 +29,15 @@ test.each([
   async (adminState, lastContact, count) => {
     const LiveNodes = JSON.stringify({ '127.0.0.1:9866': { adminState, lastContact } })
     const webUrl = await serve(() => [{ LiveNodes }])
-    expect(await listDataNodes(survey, { webUrl })).toHaveLength(count)
+    expect(await listDataNodes(tools, { webUrl })).toHaveLength(count)
   },
 )
 
 test.each([
   ['has opened no journal', [{}], { value: { journals: new Map() } }],
   ['publishes no metrics', [], { kind: 'withheld', why: expect.stringContaining('start_mbeans') }],
-])("the survey recognizes that Hadoop's JournalNode %s", async (_, ofJvm, expected) => {
+])("the collector recognizes that Hadoop's JournalNode %s", async (_, ofJvm, expected) => {
   const info = { name: 'Hadoop:service=JournalNode,name=JournalNodeInfo' }
   const knownUrl = await serve(url => (url.includes('JvmMetrics') ? ofJvm : [info]))
-  expect(await askMetrics(survey, { address: '127.0.0.1:8485', knownUrl })).toMatchObject(expected)
+  expect(await askMetrics(tools, { address: '127.0.0.1:8485', knownUrl })).toMatchObject(expected)
 })

@@ -21,10 +21,9 @@ import { valueOf } from '../core/status/facts/answers.ts'
 import {
   agreeOnNamespaces,
   chooseNamespace,
-  faultsOf,
-  JOURNAL_FAULTS,
   judgeJournalNodes,
 } from '../core/status/evidence/journal-faults.ts'
+import { faultsOf, JOURNAL_FAULTS } from '../core/spare-view/journal-members.ts'
 import type { JournalSample, SampledJournalNode } from '../core/status/evidence/journal-faults.ts'
 
 export interface JournalTools {

@@ -1,6 +1,7 @@
 /** Asks an ensemble without the site files, as `baton adopt` must on a host with only ZooKeeper. */
 import { formatAddress, type Address, type Runtime } from '@baton/runtime'
-import type { Member, MemberList } from '../core/spare/cluster.ts'
+import type { Member } from '../core/spare/cluster.ts'
+import type { MemberList } from '../core/status/facts/member-list.ts'
 import { viewServers } from '../core/status/evidence/server-members.ts'
 import { CLOSED, type CoordinationServerFacts } from '../core/status/facts/facts.ts'
 import { askCoordinationServer, SRVR_FORBIDDEN } from './ask-coordination-server.ts'

@@ -19,6 +19,7 @@ import {
   type Configuration,
   type InitiatorCredential,
   type LogIn,
+  type WebAccess,
   type WebEndpoint,
 } from '@baton/hadoop'
 import { resolveJournalNodes, peersOf, type JournalPeers } from '@baton/journal'
@@ -138,17 +139,9 @@ export interface StallQuery {
   readonly mayDump: boolean
 }
 
-/** The result of a poll, with the means to ask further questions as the same caller. */
-export interface Inspection {
-  readonly status: NameserviceStatus
-  readonly facts: NameserviceFacts
-  readonly journal: JournalPeers | undefined
-  readonly web: NameNodeTools['web']
-}
+type AskedNameNode = Omit<NameNodeFacts, 'fencing'>
 
-type Asked = Omit<NameNodeFacts, 'fencing'>
-
-interface Part {
+interface WatchedNameNode {
   readonly target: HaServiceTarget
   readonly isLocal: boolean
   readonly fencing: FencingRehearsal
@@ -161,7 +154,7 @@ export class NameserviceWatch {
   /** Like `#tools`, but for the readings that every poll repeats. */
   readonly #pollTools: NameNodeTools
   readonly #control: ControlClient
-  readonly #parts: readonly Part[]
+  readonly #nameNodes: readonly WatchedNameNode[]
   readonly #stalls = new Map<string, RemoteStalls>()
   #isClosed = false
   readonly #coordination: Coordination | undefined
@@ -170,7 +163,6 @@ export class NameserviceWatch {
   readonly #lists: PartyLists
   readonly #speeds: LoadSpeeds
   readonly #namespaces: readonly NamespaceReader[]
-  #latest: NameserviceFacts | undefined
   /** The facts of the latest poll that has found a problem. */
   #troubled: NameserviceFacts | undefined
   #setup: ReturnType<typeof hostSetupReader> | undefined
@@ -178,7 +170,7 @@ export class NameserviceWatch {
 
   private constructor(
     options: NameserviceWatchOptions,
-    parts: readonly Part[],
+    nameNodes: readonly WatchedNameNode[],
     coordination: Coordination | undefined,
     journal: JournalPeers | undefined,
     httpsNetwork: Network | undefined,
@@ -186,7 +178,7 @@ export class NameserviceWatch {
   ) {
     const { runtime, user, logIn, webTicket } = options
     this.#options = options
-    this.#parts = parts
+    this.#nameNodes = nameNodes
     this.#coordination = coordination
     this.#journal = journal
     const client = new IpcClient(runtime, {
@@ -199,14 +191,14 @@ export class NameserviceWatch {
     this.#tools = { client, clock: runtime.clock, web, cache }
     const recent = options.reusesBeans ? { read: cache.reuseBean.bind(cache) } : undefined
     this.#pollTools = { ...this.#tools, web: { ...web, recent } }
-    const targets = parts.map(({ target }) => target)
+    const targets = nameNodes.map(({ target }) => target)
     this.#comparison = new StandbyComparison(this.#tools, targets[0]?.conf ?? options.conf)
     this.#lists = new PartyLists(this.#pollTools, {
       runtime,
       localAddresses: options.localAddresses,
     })
     this.#speeds = new LoadSpeeds(this.#tools)
-    this.#namespaces = parts.map(
+    this.#namespaces = nameNodes.map(
       ({ target, isLocal }) =>
         new NamespaceReader(this.#tools, target, isLocal ? runtime.disk : undefined),
     )
@@ -242,7 +234,7 @@ export class NameserviceWatch {
       ),
     )
     const cache = new AnswerCache(runtime.clock)
-    const parts = await createParts(options, targets, cache)
+    const nameNodes = await describeNameNodes(options, targets, cache)
     const isAutomatic = isAutomaticFailoverEnabled(conf, nameservice)
     const coordination = isAutomatic ? await openCoordination(options, targets, cache) : undefined
     const journal = await findJournalPeers(options)
@@ -254,12 +246,12 @@ export class NameserviceWatch {
       ...(journal?.all ?? []),
     ])
     await fetchTickets(options, targets, { coordination, journal })
-    return new NameserviceWatch(options, parts, coordination, journal, httpsNetwork, cache)
+    return new NameserviceWatch(options, nameNodes, coordination, journal, httpsNetwork, cache)
   }
 
   /** Without `stalls`, the status ignores them, and takes no samples of the NameNodes. */
   async poll(stalls?: StallQuery): Promise<NameserviceStatus> {
-    const status = await this.#query(stalls)
+    const status = await this.#judge(await this.observe(stalls), stalls)
     const { conf } = this.#options
     const findings = status.findings.map(one => completeAdvice(conf, one))
     const complete = commandCompleter(conf, status.nameservice)
@@ -267,14 +259,8 @@ export class NameserviceWatch {
     return { ...status, findings, hostLoss }
   }
 
-  async inspect(stalls?: StallQuery): Promise<Inspection> {
-    const status = await this.poll(stalls)
-    const facts = this.#latest
-    assert(facts !== undefined, 'a poll leaves its facts')
-    return { status, facts, journal: this.#journal, web: this.#tools.web }
-  }
-
-  async #query(stalls: StallQuery | undefined): Promise<NameserviceStatus> {
+  /** Reads the facts from which `poll` builds the status. */
+  async observe(stalls?: StallQuery): Promise<NameserviceFacts> {
     const { runtime, nameservice, conf, user, caller, command } = this.#options
     const { clock } = runtime
     const { cache } = this.#tools
@@ -348,8 +334,14 @@ export class NameserviceWatch {
       deleteBreadcrumbCommand: this.#coordination?.deleteBreadcrumbCommand,
     }
     const viewpoint = { runtime, localAddresses: this.#options.localAddresses }
-    const facts = await withPlacement(viewpoint, await this.#withLists(answers, writer))
-    this.#latest = facts
+    return withPlacement(viewpoint, await this.#withLists(answers, writer))
+  }
+
+  /** Advice depends on how this host runs the daemons, which is read only if there is advice to give. */
+  async #judge(
+    facts: NameserviceFacts,
+    stalls: StallQuery | undefined,
+  ): Promise<NameserviceStatus> {
     const status = buildStatus(facts)
     const needsSetup = (one: Finding): boolean =>
       one.severity !== 'notice' || findLogSubjects(facts, one).length > 0
@@ -373,35 +365,45 @@ export class NameserviceWatch {
     return this.#options.nameservice
   }
 
+  /** Undefined if the shared edits are not on JournalNodes. */
+  get journalId(): string | undefined {
+    return this.#journal?.journalId
+  }
+
+  /** Reaches web ports with the caller's login, and never reuses an answer. */
+  get web(): WebAccess {
+    return this.#tools.web
+  }
+
   get nameNodeIds(): readonly string[] {
-    return this.#parts.map(({ target }) => target.ref.namenodeId)
+    return this.#nameNodes.map(({ target }) => target.ref.namenodeId)
   }
 
   /** Fetches events from a NameNode's controller. Resolves with undefined if that fails. */
   async askEvents(namenodeId: string, request: EventsRequest): Promise<EventsPage | undefined> {
-    const part = this.#parts.find(({ target }) => target.ref.namenodeId === namenodeId)
-    if (part === undefined || this.#coordination === undefined) return undefined
-    const answer = await this.#control.getEvents(part.target.zkfcAddress, request)
+    const target = this.#targetOf(namenodeId)
+    if (target === undefined || this.#coordination === undefined) return undefined
+    const answer = await this.#control.getEvents(target.zkfcAddress, request)
     return answer.kind === 'answered' ? answer.value : undefined
   }
 
   /** Returns whether an active NameNode is saving its namespace, or undefined if unknown. */
   async askIsSaving(namenodeId: string): Promise<boolean | undefined> {
-    const part = this.#parts.find(({ target }) => target.ref.namenodeId === namenodeId)
-    return part && askIsSaving(this.#tools, part.target)
+    const target = this.#targetOf(namenodeId)
+    return target && askIsSaving(this.#tools, target)
   }
 
   /** Returns when a NameNode's process has started, or undefined if its web port does not tell. */
   async askStartTime(namenodeId: string): Promise<number | undefined> {
-    const part = this.#parts.find(({ target }) => target.ref.namenodeId === namenodeId)
-    return part && askStartTime(this.#tools, part.target)
+    const target = this.#targetOf(namenodeId)
+    return target && askStartTime(this.#tools, target)
   }
 
   /** Returns a NameNode's web port, with the caller's login. */
   webOf(namenodeId: string): WebEndpoint {
-    const part = this.#parts.find(({ target }) => target.ref.namenodeId === namenodeId)
-    assert(part !== undefined, 'only a configured NameNode has a web port')
-    return { access: this.#tools.web, url: part.target.web }
+    const target = this.#targetOf(namenodeId)
+    assert(target !== undefined, 'only a configured NameNode has a web port')
+    return { access: this.#tools.web, url: target.web }
   }
 
   /** Ends the sampling that a poll with `stalls` has begun. Another such poll begins it anew. */
@@ -412,9 +414,13 @@ export class NameserviceWatch {
 
   /** Waits for a call to a busy NameNode. Returns whether it was answered within the health timeout. */
   async awaitAnswer(namenodeId: string): Promise<boolean> {
-    const part = this.#parts.find(({ target }) => target.ref.namenodeId === namenodeId)
-    assert(part !== undefined, 'only a configured NameNode can be busy')
-    return awaitAnswer(this.#tools, part.target, this.#healthTimeoutMs)
+    const target = this.#targetOf(namenodeId)
+    assert(target !== undefined, 'only a configured NameNode can be busy')
+    return awaitAnswer(this.#tools, target, this.#healthTimeoutMs)
+  }
+
+  #targetOf(namenodeId: string): HaServiceTarget | undefined {
+    return this.#nameNodes.find(({ target }) => target.namenodeId === namenodeId)?.target
   }
 
   get #healthTimeoutMs(): number {
@@ -437,7 +443,7 @@ export class NameserviceWatch {
   ): Promise<NameNodeFacts> {
     const { id, status, controller } = node
     const report = reportOf(controller)
-    const target = this.#parts.find(part => part.target.namenodeId === id)?.target
+    const target = this.#targetOf(id)
     const mayCollect = isLate(status) && controller?.answer.kind === 'answered'
     const isNeeded = (status.kind === 'answered' || mayCollect) && !report
     if (!isNeeded || !target || this.#isClosed) {
@@ -492,10 +498,10 @@ export class NameserviceWatch {
 
   async #askNameNodes(): Promise<readonly NameNodeFacts[]> {
     const [answers, contacts] = await Promise.all([
-      Promise.all(this.#parts.map((part, at) => this.#askNameNode(part, at))),
+      Promise.all(this.#nameNodes.map((part, at) => this.#askNameNode(part, at))),
       askDataNodes(
         this.#pollTools,
-        this.#parts.map(({ target }) => target),
+        this.#nameNodes.map(({ target }) => target),
       ),
     ])
     this.#tools.cache.followNameNodes(
@@ -514,7 +520,7 @@ export class NameserviceWatch {
         mayProtectBlocks({ safeMode: valueOf(node.safeMode), dataNodes: node.dataNodes }),
       )
     return Promise.all(
-      this.#parts.map(async ({ fencing, target }, at) => {
+      this.#nameNodes.map(async ({ fencing, target }, at) => {
         const node = found[at]
         assert(node !== undefined, 'every NameNode must have been queried')
         // Skip the fencing dry run for a NameNode that does not answer. If its host is down, the
@@ -558,7 +564,10 @@ export class NameserviceWatch {
     )
   }
 
-  async #askNameNode({ target }: Part, at: number): Promise<Omit<Asked, 'dataNodes'>> {
+  async #askNameNode(
+    { target }: WatchedNameNode,
+    at: number,
+  ): Promise<Omit<AskedNameNode, 'dataNodes'>> {
     const { cache } = this.#tools
     const { conf, nameservice, wantsOutput } = this.#options
     const otherNameservices = getNameServiceIds(conf).filter(one => one !== nameservice)
@@ -608,7 +617,7 @@ export class NameserviceWatch {
     )
   }
 
-  #withNamespaceIds<T extends Asked>(nodes: readonly T[]): Promise<readonly T[]> {
+  #withNamespaceIds<T extends AskedNameNode>(nodes: readonly T[]): Promise<readonly T[]> {
     return Promise.all(
       nodes.map(async (node, at) => ({
         ...node,
@@ -618,8 +627,11 @@ export class NameserviceWatch {
   }
 
   /** Returns the NameNode of this host whose controller would fence `target`, if that is Hadoop's. */
-  #findHadoopFencer(nameNodes: readonly Asked[], target: Asked): string | undefined {
-    const own = nameNodes.find((node, at) => node !== target && this.#parts[at]?.isLocal)
+  #findHadoopFencer(
+    nameNodes: readonly AskedNameNode[],
+    target: AskedNameNode,
+  ): string | undefined {
+    const own = nameNodes.find((node, at) => node !== target && this.#nameNodes[at]?.isLocal)
     const known = own?.controller?.software?.implementation
     const isJava = known ? known === 'java' : runsJava({ nameNodes }, 'zkfc')
     return isJava ? own?.id : undefined
@@ -644,13 +656,13 @@ export class NameserviceWatch {
    * other, and the first one again at the end. All of them must still report active.
    */
   async #askActiveAgain(
-    found: readonly Asked[],
+    found: readonly AskedNameNode[],
     active: readonly number[],
-  ): Promise<readonly Asked[]> {
+  ): Promise<readonly AskedNameNode[]> {
     const nodes = [...found]
     for (const at of [...active, ...active.slice(0, 1)]) {
       const node = nodes[at]
-      const target = this.#parts[at]?.target
+      const target = this.#nameNodes[at]?.target
       if (node === undefined || target === undefined) continue
       nodes[at] = { ...node, status: await askState(this.#tools, target) }
     }
@@ -693,7 +705,7 @@ async function fetchTickets(
   await fetchUserTickets({ conf, runtime, peers, webUrls, otherPrincipals, credential }, limitMs)
 }
 
-function isActive({ status }: Asked): boolean {
+function isActive({ status }: AskedNameNode): boolean {
   return status.kind === 'answered' && status.value.state === 'active'
 }
 
@@ -731,11 +743,11 @@ async function findJournalPeers({
   }
 }
 
-async function createParts(
+async function describeNameNodes(
   options: NameserviceWatchOptions,
   targets: readonly HaServiceTarget[],
   cache: AnswerCache,
-): Promise<readonly Part[]> {
+): Promise<readonly WatchedNameNode[]> {
   const { runtime, environment } = options
   const isLocal = await Promise.all(targets.map(({ address }) => isThisHost(options, address.host)))
   return targets.map((target, at) => {

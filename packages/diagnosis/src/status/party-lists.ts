@@ -2,7 +2,7 @@
 import { fetchKeys, JOURNAL_STATUS, parseJournalNodes, type WebEndpoint } from '@baton/hadoop'
 import { parseQuorumUri } from '@baton/journal'
 import { formatAddress, isLoopback } from '@baton/runtime'
-import type { MemberList, Places, QuorumPart } from '../core/spare/cluster.ts'
+import type { MemberList, Places, QuorumPart } from '../core/status/facts/member-list.ts'
 import { hostOf, portOf, reportOf, valueOf } from '../core/status/facts/answers.ts'
 import type { Answer, NameNodeFacts } from '../core/status/facts/facts.ts'
 import { toAnswer } from './answer-of.ts'

@@ -1,5 +1,6 @@
 /** Finds out which daemons share a host with a NameNode. */
 import { peerAddressOf } from '../core/status/evidence/server-lists.ts'
+import { allJournalNodes, allServers } from '../core/status/facts/answers.ts'
 import type { NameserviceFacts } from '../core/status/facts/facts.ts'
 import { locate, type Viewpoint } from './shared-hosts.ts'
 
@@ -7,15 +8,9 @@ export async function withPlacement(
   viewpoint: Viewpoint,
   facts: NameserviceFacts,
 ): Promise<NameserviceFacts> {
-  const {
-    nameNodes,
-    coordinationServers,
-    journalNodes,
-    furtherServers = [],
-    furtherJournalNodes = [],
-  } = facts
-  const servers = [...coordinationServers, ...furtherServers]
-  const members = [...servers, ...(journalNodes ?? []), ...furtherJournalNodes]
+  const { nameNodes, coordinationServers, journalNodes } = facts
+  const servers = allServers(facts)
+  const members = [...servers, ...allJournalNodes(facts)]
   const peerAddresses = new Map(
     servers.map(one => [one.address, peerAddressOf(one) ?? one.address]),
   )
@@ -42,7 +37,7 @@ export async function withPlacement(
     nameNodes: nameNodes.map(place),
     coordinationServers: coordinationServers.map(place),
     journalNodes: journalNodes?.map(place),
-    furtherServers: furtherServers.map(place),
-    furtherJournalNodes: furtherJournalNodes.map(place),
+    furtherServers: facts.furtherServers?.map(place) ?? [],
+    furtherJournalNodes: facts.furtherJournalNodes?.map(place) ?? [],
   }
 }

@@ -6,7 +6,7 @@ import { orAbsent, ZooKeeper } from '@baton/client'
 import { formatAddress, parseAddress, type Address, type Runtime } from '@baton/runtime'
 import { isWildcard } from '@baton/server/membership'
 import { zooKeeperAccess, type ZooKeeperAccess } from '@baton/zkfc'
-import type { MemberList } from '../core/spare/cluster.ts'
+import type { MemberList } from '../core/status/facts/member-list.ts'
 import { isApacheLeader } from '../core/status/evidence/leader-list.ts'
 import {
   configOf,

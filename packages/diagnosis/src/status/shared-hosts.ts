@@ -1,6 +1,6 @@
 import { hasLocalAddress } from '@baton/hadoop'
 import { findAddresses, parseAddress, type Runtime } from '@baton/runtime'
-import type { Places } from '../core/spare/cluster.ts'
+import type { Places } from '../core/status/facts/member-list.ts'
 import { hostOf, portOf } from '../core/status/facts/answers.ts'
 import type { HostFacts, JournalNodeFacts } from '../core/status/facts/facts.ts'
 import { silent } from './answer-of.ts'

@@ -4,7 +4,7 @@
  */
 import { judgeStop, judgeTestFence } from '@baton/diagnosis/spare'
 import { NameserviceWatch, ServerSessions, unitsReader } from '@baton/diagnosis/status'
-import { surveyCluster } from '@baton/diagnosis/survey'
+import { observeCluster, standingOfCluster } from '@baton/diagnosis/status'
 import { Configuration } from '@baton/hadoop'
 import { NAMESERVICE, RPC_PORT } from '../controllers/cluster-conf.ts'
 import { RISKS } from '../controllers/risks.ts'
@@ -39,14 +39,16 @@ function inspect(site, host, { user = 'hdfs', entries = [], beside = undefined }
       user,
       environment: {},
     })
-    return conclude(await watch.inspect(), options)
+    return conclude(watch, options)
   })
 }
 
 const statusOf = (site, caller) =>
-  inspect(site, caller.host ?? 'client', caller, ({ status }) => status)
+  inspect(site, caller.host ?? 'client', caller, watch => watch.poll())
 const survey = (site, host, caller) =>
-  inspect(site, host, caller, (inspection, options) => surveyCluster([inspection], options))
+  inspect(site, host, caller, async (watch, options) =>
+    standingOfCluster(await observeCluster([watch], options), options.conf),
+  )
 
 export async function obstaclesOn(site, host, caller = {}, named = []) {
   const view = await survey(site, host, caller)

@@ -1,5 +1,9 @@
+import type { ClusterView } from '@baton/diagnosis/spare'
 import {
   ADVICE_WITHOUT_HA,
+  observeCluster,
+  standingOfCluster,
+  type ObserveOptions,
   NameserviceWatch,
   ServerSessions,
   unitsReader,
@@ -105,6 +109,28 @@ export function queryStatuses(
   stalls?: StallQuery,
 ): Promise<readonly NameserviceStatus[]> {
   return Promise.all(watches.map(watch => watch.poll(stalls)))
+}
+
+interface StandingOptions extends Omit<ObserveOptions, 'runtime' | 'localAddresses'> {
+  readonly login?: Login
+  /** The result of a query that has just ended. */
+  readonly before?: ClusterView | undefined
+}
+
+/** Asks all nameservices anew, and says which daemons count if a host stops. */
+export function queryStanding(
+  io: CliIo,
+  { login, before, ...options }: StandingOptions,
+): Promise<ClusterView> {
+  const observe = async (watches: readonly NameserviceWatch[]): Promise<ClusterView> => {
+    const here = { runtime: await io.runtime(), localAddresses: io.localAddresses() }
+    return standingOfCluster(
+      await observeCluster(watches, { ...options, ...here }),
+      options.conf,
+      before,
+    )
+  }
+  return withWatches(io, options.conf, undefined, observe, { login })
 }
 
 function selectNameservices(conf: Configuration, named: string | undefined): readonly string[] {

@@ -1,63 +1,107 @@
-/** Reduces the status of a NameNode to what the loss of a host depends on. */
-import { describeStall } from '@baton/hadoop'
+/** Decides whether a NameNode serves, or could take over, and whether its controller takes part. */
+import { describeStall, type CompleteCommands } from '@baton/hadoop'
 import { batonCmd } from '@baton/runtime'
-import type { NameNodeFacts } from '../status/facts/facts.ts'
-import type { ControllerStatus, NameNodeStatus } from '../status/verdict/status.ts'
-import type { NameNodeView } from '../spare/cluster.ts'
-import { viewObserver, type ObserverSite } from './observer-view.ts'
+import { transitionCommand } from '../status/advice/observer-commands.ts'
+import { causeOf, isBusy, reportOf, stateOf, valueOf, whyNot } from '../status/facts/answers.ts'
+import type { ControllerFacts, NameNodeFacts } from '../status/facts/facts.ts'
+import type { NameNodeView, ObserverView } from '../spare/cluster.ts'
 
-export interface NameNodeReading extends Pick<NameNodeView, 'isHere' | 'isUpgrading'> {
-  readonly node: NameNodeStatus
-  readonly health: NameNodeFacts['health'] | undefined
-  /** The state from the status, or from the web port if the caller may not ask by RPC. */
-  readonly state: string | undefined
+/** What the facts of the other daemons say about a NameNode. */
+interface Surroundings {
+  readonly isHere: boolean
+  /** False if it is a standby with an obstacle. */
+  readonly isReady?: boolean | null
+  readonly hasLock?: boolean
+  /** Without it, the standing does not say how to change the state of an observer. */
+  readonly site?: ObserverSite
 }
 
-export function viewNameNode(reading: NameNodeReading, site: ObserverSite): NameNodeView {
-  const { node, health, state, isHere, isUpgrading } = reading
-  const { id, address, silence, isRefusing, isWithoutHa, isBusy = false, controller } = node
-  const denial = state === undefined && isRefusing && !isWithoutHa ? silence : undefined
-  const fault = denial ? `does not tell this caller its state (${denial})` : findFault(reading)
-  const whyNotServing = findWhyNotServing(reading)
+/** What the caller's site files say. */
+interface ObserverSite {
+  /** The value of `dfs.namenode.observer.enabled`. */
+  readonly startsAsObserver: boolean
+  readonly complete: CompleteCommands
+}
+
+export function viewNameNode(
+  node: NameNodeFacts,
+  { isHere, isReady, hasLock = false, site }: Surroundings,
+): NameNodeView {
+  const { id, address, status, health, controller, isUpgrading = false } = node
+  const state = stateOf(node)
+  const denial = state === undefined && hidesState(node) ? whyNot(status) : undefined
+  const fault = denial
+    ? `does not tell this caller its state (${denial})`
+    : findFault(node, isReady !== false)
+  const whyNotServing = findWhyNotServing(node)
   return {
     id,
     address,
     isHere,
-    isBusy,
+    isBusy: isBusy(node),
     isUpgrading,
-    isHealthHidden: health?.kind === 'withheld',
-    isInSafeMode: node.isInSafeMode === true,
-    isUnsupervised: controller?.report?.isUnsupervised === true,
+    isHealthHidden: health.kind === 'withheld',
+    isInSafeMode: Boolean(valueOf(node.safeMode)),
+    isUnsupervised: reportOf(controller)?.isUnsupervised === true,
     ...(state && { state }),
-    ...(state === 'observer' && { observer: viewObserver(node, Boolean(controller), site) }),
+    ...(state === 'observer' && site && { observer: describeObserver(node, site) }),
     ...(fault && { fault }),
     ...(denial && { denial }),
     ...(whyNotServing && { whyNotServing }),
-    ...(controller && { controller: viewController(controller) }),
+    ...(controller && { controller: judgeController(controller, hasLock) }),
   }
 }
 
-function findFault({ node, state }: NameNodeReading): string | undefined {
-  if (state === undefined) return `does not report its state (${node.silence})`
-  if (node.isInSafeMode) return 'is in safe mode, until the DataNodes have reported their blocks'
-  const isUnready = state === 'initializing' || (state === 'standby' && node.isReady === false)
+/** True if the NameNode has a state, but does not tell it to this caller by RPC. */
+export function hidesState({ status }: NameNodeFacts): boolean {
+  return status.kind === 'withheld' && causeOf(status) !== 'withoutHa'
+}
+
+function findFault(node: NameNodeFacts, isReady: boolean): string | undefined {
+  const state = stateOf(node)
+  if (state === undefined) return `does not report its state (${whyNot(node.status)})`
+  if (valueOf(node.safeMode))
+    return 'is in safe mode, until the DataNodes have reported their blocks'
+  const isUnready = state === 'initializing' || (state === 'standby' && !isReady)
   return isUnready ? `is not ready to take over; ${batonCmd('status')} says why` : undefined
 }
 
-function findWhyNotServing({ node, health }: NameNodeReading): string | undefined {
-  if (node.stall) return `has ${describeStall(node.stall)}`
-  if (health?.kind === 'silent') return `has not answered its health check (${health.why})`
-  if (node.isHealthy === false) return 'has not passed its health check'
-  return node.isInSafeMode === null ? 'does not say whether it is in safe mode' : undefined
+function findWhyNotServing({ service, health, safeMode }: NameNodeFacts): string | undefined {
+  if (service?.stall) return `has ${describeStall(service.stall)}`
+  if (health.kind === 'silent') return `has not answered its health check (${health.why})`
+  if (valueOf(health)) return 'has not passed its health check'
+  return safeMode.kind === 'answered' ? undefined : 'does not say whether it is in safe mode'
 }
 
-function viewController(controller: ControllerStatus): NonNullable<NameNodeView['controller']> {
-  const { software, isAlive, lock, report } = controller
-  const isIn = isAlive && (!report || report.session.state === 'connected')
+function judgeController(
+  { answer, software }: ControllerFacts,
+  hasLock: boolean,
+): NonNullable<NameNodeView['controller']> {
+  const implementation = software?.implementation
+  if (answer.kind !== 'answered') {
+    const isBaton = implementation === 'baton'
+    return { isBaton, holdsLock: hasLock, isSilent: true, fault: 'does not answer' }
+  }
+  const report = answer.value
+  const isIn = !report || report.session.state === 'connected'
   return {
-    isBaton: isAlive && !software.implementation ? undefined : software.implementation === 'baton',
+    isBaton: implementation ? implementation === 'baton' : undefined,
     // The caller may be unable to read the lock.
-    holdsLock: lock !== null || (isIn && report?.role === 'active'),
-    ...(!isIn && { fault: isAlive ? 'has no session with ZooKeeper' : 'does not answer' }),
+    holdsLock: hasLock || (isIn && report?.role === 'active'),
+    ...(!isIn && { fault: 'has no session with ZooKeeper' }),
+  }
+}
+
+function describeObserver(
+  { id, software, controller }: NameNodeFacts,
+  { startsAsObserver, complete }: ObserverSite,
+): ObserverView {
+  // Hadoop ignores `dfs.namenode.observer.enabled` before 3.4, so an unknown release may too.
+  const [major = 0, minor = 0] = software?.version?.split('.').map(Number) ?? []
+  const isAutomatic = controller !== undefined
+  return {
+    startsAsObserver: startsAsObserver && (major > 3 || (major === 3 && minor >= 4)),
+    toStandby: complete(transitionCommand('Standby', id, isAutomatic)),
+    toObserver: complete(transitionCommand('Observer', id, isAutomatic)),
   }
 }

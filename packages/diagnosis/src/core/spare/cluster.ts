@@ -1,11 +1,13 @@
-/** The view of a cluster by which the loss of one host is judged. `isHere` means "on that host". */
+/**
+ * The standing of a daemon says whether it counts, and why not. One function for each kind of daemon
+ * derives it from the facts. `isHere` means "on the host that is to be lost". All of it is plain JSON.
+ */
+import type { MemberList } from '../status/facts/member-list.ts'
+import type { OtherJournalReading, SingleNameNode } from '../status/facts/observation.ts'
 
 /** The order of an adoption. The controller is last, because it may kill the NameNode. */
 export const PARTS = ['journalnode', 'server', 'namenode', 'zkfc'] as const
 export type Part = (typeof PARTS)[number]
-
-export const QUORUMS = ['journalnode', 'server'] as const
-export type QuorumPart = (typeof QUORUMS)[number]
 
 /**
  * A JournalNode or a coordination server. `fault` and `doubt` complete a sentence about it, which is
@@ -33,37 +35,6 @@ export interface Member {
   /** The member may well work, but `fault` says why nothing can rely on it. */
   readonly isUnsure?: boolean
   readonly lastTxid?: number
-}
-
-/** The JournalNodes or the coordination servers with which one party runs. It is plain JSON. */
-export interface MemberList {
-  readonly part: QuorumPart
-  readonly party: 'namenode' | 'zkfc' | 'server'
-  /** The id of the NameNode, also for its controller, or the address of the server. */
-  readonly name: string
-  /** Each entry is the `address` of a `Member`, unless that member was not found. */
-  readonly addresses: readonly string[]
-  /** A server's `/zookeeper/config`, and the id of each entry of `addresses` in it. */
-  readonly rule?: { readonly config: string; readonly sids: readonly number[] }
-  /**
-   * Present if the party has not told its list, so that this is the configured one. It is lasting
-   * if the party's software, the site's settings or the caller's rights are the reason.
-   */
-  readonly unknown?: {
-    readonly why: string
-    readonly isLasting: boolean
-    /** The server has a rule that Baton cannot parse, so no count of the members proves anything. */
-    readonly isUnparsable?: boolean
-  }
-  /** The list that a leader shows, if that of its followers is assumed: see `evidence/leader-list.ts`. */
-  readonly shown?: MemberList
-}
-
-/** All functions take addresses of the form `host:port`. */
-export interface Places {
-  readonly isHere: (address: string) => boolean
-  readonly isSameHost: (address: string, other: string) => boolean
-  readonly isSame: (address: string, other: string) => boolean
 }
 
 export interface ObserverView {
@@ -99,6 +70,7 @@ export interface NameNodeView {
   readonly controller?: {
     readonly isBaton: boolean | undefined
     readonly holdsLock: boolean
+    readonly isSilent?: true
     readonly fault?: string
   }
 }
@@ -115,17 +87,8 @@ export interface Nameservice {
 }
 
 /** A journal that the host's JournalNode keeps for none of the cluster's `nameservices`. */
-export interface OtherJournal {
-  readonly id: string
+export interface OtherJournal extends Pick<OtherJournalReading, 'id' | 'writer'> {
   readonly members: readonly Member[]
-  /** `asked`: its active NameNode has reported. `unknown`: only the JournalNodes have. */
-  readonly writer: 'asked' | 'unknown' | 'abandoned'
-}
-
-/** The only NameNode of a nameservice without HA. It runs on the host, or has no known address. */
-export interface SingleNameNode {
-  readonly nameservice: string
-  readonly address?: string
 }
 
 export interface ClusterView {

@@ -1,11 +1,16 @@
 /** The only place that counts a quorum. A vote is true for a member that takes part. */
 import { majorityOf } from '@baton/journal'
 import { readQuorumRule } from '@baton/server/membership'
-import type { MemberList } from './cluster.ts'
+import type { MemberList } from '../status/facts/member-list.ts'
 
 /** True if more than half of the members take part. */
 export function isMajority(votes: readonly boolean[]): boolean {
   return votes.filter(Boolean).length >= majorityOf(votes.length)
+}
+
+/** True if the members for which `isOut` is true leave no majority. */
+export function lacksMajority<T>(members: readonly T[], isOut: (member: T) => boolean): boolean {
+  return members.some(isOut) && !isMajority(members.map(member => !isOut(member)))
 }
 
 /** True if the votes are enough for the party that runs with `list`, in the order of its addresses. */

@@ -1,5 +1,6 @@
 /** Judges a quorum under the lists of the parties that depend on it. `needs.ts` names those. */
-import type { MemberList, Nameservice, QuorumPart } from './cluster.ts'
+import type { Nameservice } from './cluster.ts'
+import type { MemberList, QuorumPart } from '../status/facts/member-list.ts'
 import { groupLists, isDisputed } from './lists.ts'
 import { traitsOf, type Loss } from './loss.ts'
 import type { Reason } from './reasons.ts'
@@ -122,7 +123,11 @@ export function keepRivals(nameservice: Nameservice, loss: Loss): readonly Reaso
   return nameservice.nameNodes
     .filter(
       ({ id, isHere, state, controller }) =>
-        id !== loss.successor && !isHere && state === 'standby' && controller,
+        id !== loss.successor &&
+        !isHere &&
+        state === 'standby' &&
+        controller &&
+        !controller.isSilent,
     )
     .filter(({ id }) => lacksMajority(id))
     .map(({ id }) => ({ type: 'blockingRival', part: 'journalnode', id }))

@@ -1,5 +1,6 @@
 /** The answer of `baton ok-to-stop`: which parts stop, what remains, and what was not judged. */
-import { PARTS, QUORUMS } from './cluster.ts'
+import { PARTS } from './cluster.ts'
+import { QUORUMS } from '../status/facts/member-list.ts'
 import type { ClusterView, Nameservice, OtherJournal, Part } from './cluster.ts'
 import type { Loss } from './loss.ts'
 import { findAssumptions, findReasons } from './needs.ts'

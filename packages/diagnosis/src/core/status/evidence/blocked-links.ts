@@ -1,9 +1,9 @@
 /** Compares what a standby's controller reaches with what this host reaches. */
 import type { UnreachedMember } from '@baton/zkfc'
-import { reportOf } from '../facts/answers.ts'
+import { allJournalNodes, allServers, reportOf } from '../facts/answers.ts'
 import { mayServe } from './server-members.ts'
 import type { NameNodeFacts, NameserviceFacts } from '../facts/facts.ts'
-import { refusesNewWriter } from './journal-faults.ts'
+import { refusesNewWriter } from '../../spare-view/journal-members.ts'
 
 /**
  * Returns the members that would count for a takeover as seen from here, but that the controller of
@@ -13,11 +13,9 @@ export function findBlockedLinks(
   facts: NameserviceFacts,
   standby: NameNodeFacts,
 ): readonly UnreachedMember[] {
-  const { journalNodes = [], furtherJournalNodes = [] } = facts
-  const { coordinationServers, furtherServers = [] } = facts
   const counting = {
-    journalnode: [...journalNodes, ...furtherJournalNodes].filter(one => !refusesNewWriter(one)),
-    server: [...coordinationServers, ...furtherServers].filter(mayServe),
+    journalnode: allJournalNodes(facts).filter(one => !refusesNewWriter(one)),
+    server: allServers(facts).filter(mayServe),
   }
   return (standby.controller?.takeover?.unreached ?? [])
     .map(member => ({ ...member, address: respell(facts, standby, member) }))

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
-import { faultsOf, judgeJournalNodes } from './journal-faults.ts'
+import { judgeJournalNodes } from './journal-faults.ts'
+import { faultsOf } from '../../spare-view/journal-members.ts'
 
 const OURS = { clusterId: 'c1', namespaceId: 7 }
 const told = value => ({ kind: 'answered', value })

@@ -10,7 +10,7 @@
 import { readQuorumRule } from '@baton/server/membership'
 import { valueOf } from '../facts/answers.ts'
 import type { CoordinationServerFacts } from '../facts/facts.ts'
-import type { MemberList } from '../../spare/cluster.ts'
+import type { MemberList } from '../facts/member-list.ts'
 import { describeList, groupLists } from '../../spare/lists.ts'
 import { isQuorum } from '../../spare/majority.ts'
 

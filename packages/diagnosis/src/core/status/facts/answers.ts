@@ -2,7 +2,7 @@
 import { requiresOperator, showingOutput } from '@baton/zkfc'
 import type { ControllerProblem, ControllerReport, FencingProof } from '@baton/zkfc'
 import type { Answer, Evidence, NameNodeFacts } from './facts.ts'
-import type { NameserviceFacts } from './facts.ts'
+import type { CoordinationServerFacts, JournalNodeFacts, NameserviceFacts } from './facts.ts'
 
 export function reportOf(controller: NameNodeFacts['controller']): ControllerReport | undefined {
   return (controller && valueOf(controller.answer)) ?? undefined
@@ -86,6 +86,21 @@ export function whyNot(answer: Answer<unknown>): string {
 
 export function causeOf(answer: Answer<unknown>) {
   return answer.kind === 'answered' ? undefined : answer.cause
+}
+
+/** Returns the HA state of a NameNode, from whichever port has told it. */
+export function stateOf({ status, webState }: NameNodeFacts): string | undefined {
+  return valueOf(status)?.state ?? webState
+}
+
+/** Returns all JournalNodes that were asked, also those that only a daemon's list names. */
+export function allJournalNodes(facts: NameserviceFacts): readonly JournalNodeFacts[] {
+  return [...(facts.journalNodes ?? []), ...(facts.furtherJournalNodes ?? [])]
+}
+
+/** Returns all servers that were asked, also those that only a daemon's list names. */
+export function allServers(facts: NameserviceFacts): readonly CoordinationServerFacts[] {
+  return [...facts.coordinationServers, ...(facts.furtherServers ?? [])]
 }
 
 /** True if calls wait for a NameNode's handlers or its lock, while another of its ports answers. */

@@ -12,7 +12,7 @@ import type { Address, SlowLookup, Software } from '@baton/runtime'
 import type { QuorumVerifier } from '@baton/server'
 import type { ControllerReport, MethodRehearsal, Pause, TakeoverVerdict } from '@baton/zkfc'
 import type { Difference } from '../../comparison/differences.ts'
-import type { MemberList } from '../../spare/cluster.ts'
+import type { MemberList } from './member-list.ts'
 import type { HadoopKeyFault } from './hadoop-ssh-keys.ts'
 
 export type Answer<T> =
@@ -283,6 +283,10 @@ export interface NameNodeFacts {
   readonly startCommand?: string | undefined
   readonly namespace?: Namespace | undefined
   readonly status: Answer<ObservedStatus>
+  /** The state that its web port shows to a caller who may not ask by RPC. Read only before a stop. */
+  readonly webState?: string | undefined
+  /** True if it is active, and an upgrade of HDFS is not finalized. Read only for `baton adopt`. */
+  readonly isUpgrading?: boolean
   /** The message of the NameNode's failed health check, or an empty text if it is healthy. */
   readonly health: Answer<string>
   readonly lastTxid: Answer<number>

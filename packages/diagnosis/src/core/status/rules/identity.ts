@@ -11,7 +11,8 @@ import {
   NAME_NODE_ID_KEY,
   type ForeignNameNode,
 } from '../evidence/identity.ts'
-import { faultsOf, lacksMajority } from '../evidence/journal-faults.ts'
+import { faultsOf } from '../../spare-view/journal-members.ts'
+import { lacksMajority } from '../../spare/majority.ts'
 import type { View } from '../view/view.ts'
 import { defineRules, type Found } from './rule.ts'
 

@@ -14,8 +14,9 @@ import { adviseKill, adviseStatusOn, commandToRestart, runsJava } from '../advic
 import { adviseOnBlankJournal } from './conversion.ts'
 import { describeMissingEdits } from './failed-activation.ts'
 import type { JournalFault, JournalNodeFacts, NameNodeFacts } from '../facts/facts.ts'
-import { faultsOf, isMissing, JOURNAL_FAULTS, lacksMajority } from '../evidence/journal-faults.ts'
-import { refusesEdits, refusesNewWriter } from '../evidence/journal-faults.ts'
+import { faultsOf, isMissing, JOURNAL_FAULTS } from '../../spare-view/journal-members.ts'
+import { lacksMajority } from '../../spare/majority.ts'
+import { refusesEdits, refusesNewWriter } from '../../spare-view/journal-members.ts'
 import { isJournalUnsure, type View } from '../view/view.ts'
 import { adviseNewJournal, adviseRecovery, adviseStarts, COPY_JOURNAL } from './members.ts'
 import {

@@ -67,7 +67,7 @@ export const ONE_ELECTION_RULES = defineRules([
   },
 ])
 
-function describeSplit(view: View): string | undefined {
+export function describeSplit(view: View): string | undefined {
   const { listed = [], gap, areInStep = false } = view.ensemble ?? {}
   const standalone = listed.filter(isStandalone)
   const [alone] = standalone

@@ -276,12 +276,7 @@ function nameNodeStatus(view: View, node: NameNodeFacts): NameNodeStatus {
   const { id, address, status, health, safeMode, lastTxid, controller, dataNodes } = node
   const [active, second] = view.active
   const takeover = takeoverBy(node, view) ?? null
-  const { isCertain, text = '' } = view.hindered.get(id) ?? {}
-  const ofList = isCertain ? ({ kind: 'journalNodes', text } as const) : null
-  const obstacle = whyNotReady(node, view) ?? ofList
-  const isUnfit = valueOf(status)?.state === 'standby' && obstacle !== null
-  const lock = view.electionState?.lock
-  const isOwner = lock?.namenodeId === id && describeStrayLock(view) === undefined
+  const { ofList, obstacle, isReady } = judgeReadiness(view, node)
   return {
     id,
     address,
@@ -292,7 +287,7 @@ function nameNodeStatus(view: View, node: NameNodeFacts): NameNodeStatus {
     ...(isRefused(status) && { refusesConnections: true }),
     ...(node.service?.stall && { stall: node.service.stall }),
     ...(causeOf(status) === 'withoutHa' && { isWithoutHa: true }),
-    isReady: isUnfit ? false : (valueOf(status)?.readyToBecomeActive ?? null),
+    isReady,
     obstacle,
     takeover:
       takeover && ofList
@@ -316,12 +311,31 @@ function nameNodeStatus(view: View, node: NameNodeFacts): NameNodeStatus {
             isAlive: controller.answer.kind === 'answered',
             ...(isDenied(view, controller.denial) && { isDenied: true }),
             report: valueOf(controller.answer) ?? null,
-            lock: isOwner ? { session: lock.session, sinceMs: lock.sinceMs } : null,
+            lock: findOwnLock(view, node),
           },
     fencing: fencingStatus(view, id),
     fencingRuns: listFencingRuns(view.nameNodes, id),
     ...silenceField(view, status),
   }
+}
+
+/** `ofList` is the obstacle in the NameNode's own list of JournalNodes. */
+export function judgeReadiness(
+  view: View,
+  node: NameNodeFacts,
+): Pick<NameNodeStatus, 'obstacle' | 'isReady'> & { readonly ofList: Obstacle | null } {
+  const { state, readyToBecomeActive = null } = valueOf(node.status) ?? {}
+  const { isCertain, text = '' } = view.hindered.get(node.id) ?? {}
+  const ofList = isCertain ? ({ kind: 'journalNodes', text } as const) : null
+  const obstacle = whyNotReady(node, view) ?? ofList
+  const isUnfit = state === 'standby' && obstacle !== null
+  return { ofList, obstacle, isReady: isUnfit ? false : readyToBecomeActive }
+}
+
+export function findOwnLock(view: View, { id }: NameNodeFacts): ControllerStatus['lock'] {
+  const lock = view.electionState?.lock
+  if (lock?.namenodeId !== id || describeStrayLock(view) !== undefined) return null
+  return { session: lock.session, sinceMs: lock.sinceMs }
 }
 
 function fencingStatus({ nameNodes }: View, id: string): FencingStatus | null {

@@ -5,11 +5,12 @@ import type { ClusterView, Member } from '../../spare/cluster.ts'
 import type { Loss } from '../../spare/loss.ts'
 import { findObstacles, listAssumptions, type Obstacle } from '../../spare-text/verdicts.ts'
 import { viewServers } from '../evidence/server-members.ts'
+import { viewNameNode } from '../../spare-view/name-node-view.ts'
 import { holds, tally } from '../../spare/tally.ts'
-import { valueOf } from '../facts/answers.ts'
-import { isServing } from '../evidence/server-members.ts'
+import { allJournalNodes, allServers, valueOf } from '../facts/answers.ts'
+import { mayServe } from '../evidence/server-members.ts'
 import type { CoordinationServerFacts, NameNodeFacts, NameserviceFacts } from '../facts/facts.ts'
-import { refusesNewWriter } from '../evidence/journal-faults.ts'
+import { refusesNewWriter } from '../../spare-view/journal-members.ts'
 import { podOf } from '../evidence/pod-names.ts'
 
 type IsHere = (daemon: Pick<NameNodeFacts, 'sharesHostWith'>) => boolean
@@ -94,36 +95,29 @@ export function lacksServerQuorum(
 
 /** A denial is a fact about the caller, so a member that denies it counts. A new writer needs no proof of an edit. */
 function toCluster(facts: NameserviceFacts, isHere: IsHere): ClusterView {
-  const { nameservice: name, journalNodes = [], furtherJournalNodes = [], lists = [] } = facts
-  const nameNodes = facts.nameNodes.map(node => ({
-    ...{ id: node.id, address: node.address, isHere: isHere(node) },
-    ...{ isInSafeMode: false, isUpgrading: false, isUnsupervised: false },
-    ...(node.status.kind === 'answered' && { state: node.status.value.state }),
-    ...(node.controller?.answer.kind === 'answered' && {
-      controller: { isBaton: undefined, holdsLock: false },
-    }),
-  }))
+  const { nameservice: name, lists = [] } = facts
+  const nameNodes = facts.nameNodes.map(node => viewNameNode(node, { isHere: isHere(node) }))
   const active = facts.nameNodes.find(({ status }) => valueOf(status)?.state === 'active')
   const written = lists.find(
     list => list.party === 'namenode' && list.name === active?.id && !list.unknown,
   )
-  const journalnode = [...journalNodes, ...furtherJournalNodes].map(node => ({
+  const journalnode = allJournalNodes(facts).map(node => ({
     address: node.address,
     isHere: isHere(node),
     isBaton: undefined,
     isVoter: written?.addresses.includes(node.address) ?? true,
     ...(refusesNewWriter(node) && { fault: 'would not accept a new writer' }),
   }))
-  const server = toServers(facts, isHere, one => one.answer.kind !== 'withheld' && !isServing(one))
+  const server = toServers(facts, isHere, one => !mayServe(one))
   return { nameservices: [{ name, nameNodes, journalnode, server, lists }], otherJournals: [] }
 }
 
 function toServers(
-  { coordinationServers, furtherServers = [] }: NameserviceFacts,
+  facts: NameserviceFacts,
   isHere: IsHere,
   isOut: (server: CoordinationServerFacts) => boolean,
 ): readonly Member[] {
-  const servers = [...coordinationServers, ...furtherServers]
+  const servers = allServers(facts)
   const out = servers.filter(isOut).map(({ address }) => address)
   return viewServers(servers, isHere).map(({ fault = 'does not serve', ...member }) =>
     out.includes(member.address) ? { ...member, fault } : member,

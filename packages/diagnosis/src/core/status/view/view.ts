@@ -12,7 +12,8 @@ import { listMembers, withEvidence } from '../evidence/evidence.ts'
 import type { Answer, ElectionFacts, NameNodeFacts, NameserviceFacts } from '../facts/facts.ts'
 import { predictHostLoss, type HostLoss } from './host-loss.ts'
 import { findForeignNameNodes, listHiddenDaemons } from '../evidence/identity.ts'
-import { lacksMajority, refusesEdits, refusesNewWriter } from '../evidence/journal-faults.ts'
+import { refusesEdits, refusesNewWriter } from '../../spare-view/journal-members.ts'
+import { lacksMajority } from '../../spare/majority.ts'
 import {
   findDueHandover,
   findOverdue,

@@ -1,0 +1,69 @@
+/** Judges each daemon of an observation, for the commands that stop a daemon or a host. */
+import { commandCompleter, OBSERVER_KEYS, promoteKeys, type Configuration } from '@baton/hadoop'
+import type { ClusterView, Nameservice } from '../../spare/cluster.ts'
+import { viewJournalNodes } from '../../spare-view/journal-members.ts'
+import { viewNameNode } from '../../spare-view/name-node-view.ts'
+import { runsInPods } from '../evidence/pod-names.ts'
+import { viewServers } from '../evidence/server-members.ts'
+import { allServers, reportOf, stateOf } from '../facts/answers.ts'
+import type { Observation } from '../facts/observation.ts'
+import { withoutForeignIds } from '../rules/foreign-election.ts'
+import { describeSplit } from '../rules/one-election.ts'
+import { buildView } from '../view/view.ts'
+import { findOwnLock, judgeReadiness } from './status.ts'
+
+/** `before` is from an observation that has just ended. A txid that has grown since then proves a write. */
+export function standingOfCluster(
+  { nameservices, singleNameNodes, otherJournals, mayKeepMore }: Observation,
+  conf: Configuration,
+  before?: ClusterView,
+): ClusterView {
+  const earlier = (name: string) => before?.nameservices.find(one => one.name === name)
+  return {
+    nameservices: nameservices.map(one =>
+      standingOfNameservice(one, conf, earlier(one.nameservice)),
+    ),
+    singleNameNodes,
+    usesKerberos: nameservices[0]?.caller?.usesKerberos === true,
+    isInPods: nameservices.some(facts => runsInPods(facts)),
+    otherJournals: otherJournals.map(one => {
+      return { id: one.id, writer: one.writer, members: viewJournalNodes(one) }
+    }),
+    mayKeepMore,
+  }
+}
+
+function standingOfNameservice(
+  facts: Observation['nameservices'][number],
+  conf: Configuration,
+  before: Nameservice | undefined,
+): Nameservice {
+  const { nameservice: name, lists, addressesHere, journal, liveDataNodes } = facts
+  const view = buildView(withoutForeignIds(facts))
+  const isHere = ({ address }: { readonly address: string }) => addressesHere.includes(address)
+  const site = {
+    startsAsObserver: conf.read(OBSERVER_KEYS.startsAsObserver),
+    complete: commandCompleter(conf, name),
+  }
+  const nameNodes = view.nameNodes.map((node, at) => {
+    const { isReady } = judgeReadiness(view, node)
+    const hasLock = findOwnLock(view, node) !== null
+    // The view may take the health from the controller, but a stop needs the NameNode's own answer.
+    const { health } = facts.nameNodes[at] ?? node
+    return viewNameNode({ ...node, health }, { isHere: isHere(node), isReady, hasLock, site })
+  })
+  const lease = reportOf(view.nameNodes.find(node => stateOf(node) === 'active')?.controller)?.lease
+  const leaseMs = lease?.marksProbes && lease.problem === '' ? lease.leaseMs : undefined
+  const journalnode = journal ? viewJournalNodes({ ...journal, leaseMs }, before?.journalnode) : []
+  const own = promoteKeys(conf, name, nameNodes[0]?.id ?? '')
+  const isOnNfs = /^(?:file:)?\//.test(own.getTrimmed('dfs.namenode.shared.edits.dir') ?? '')
+  const server = viewServers(allServers(facts), isHere, describeSplit(view) !== undefined)
+  return {
+    name,
+    lists,
+    nameNodes,
+    ...((journal || !isOnNfs) && { journalnode }),
+    ...(facts.election && { server }),
+    ...(liveDataNodes && { dataNodes: liveDataNodes }),
+  }
+}

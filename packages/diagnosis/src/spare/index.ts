@@ -1,1 +1,0 @@
-export { surveyCluster, type SurveyOptions } from './survey-cluster.ts'
