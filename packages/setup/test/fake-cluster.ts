@@ -1,7 +1,8 @@
 /** A healthy cluster of three hosts, of which the fake host is the first and has the standby. */
+import type { ClusterView, Member } from '@baton/diagnosis/spare'
 import { recognize } from '@baton/host/daemons/daemons'
 import { carryOut } from '../src/adopt/carry-out.ts'
-import type { Cluster, Identity, Lock, Trial, View } from '../src/adopt/cluster.ts'
+import type { Cluster, Identity, Lock, Trial } from '../src/adopt/cluster.ts'
 import { PARTS } from '../src/adopt/parts.ts'
 import { planAdoption } from '../src/adopt/plan.ts'
 import { recordPath } from '../src/adopt/records.ts'
@@ -23,7 +24,7 @@ export class FakeCluster implements Cluster {
   tried: Partial<Trial> = {}
   locked: Lock | { failure: string } = { znodes: [] }
   /** The servers in `ha.zookeeper.quorum`, if they are not the ensemble of this host. */
-  quorum: View['servers'] | undefined
+  quorum: readonly Member[] | undefined
   isInterrupted = false
   #txid = 0
 
@@ -78,7 +79,7 @@ export class FakeCluster implements Cluster {
     )
   }
 
-  async view({ part }: Identity): Promise<View> {
+  async view({ part }: Identity): Promise<ClusterView> {
     const fault = (kind: string) =>
       this.daemons().some(one => one.startsWith(kind)) ? {} : { fault: 'is down' }
     const members = (name: string, kind: string) =>
@@ -95,11 +96,11 @@ export class FakeCluster implements Cluster {
       ...this.changes[`nn${number}`],
     }))
     const servers = members('zk', 'server')
-    const group =
+    const nameservice =
       part === 'server'
-        ? { nameNodes: [], members: servers }
-        : { nameNodes, members: members('jn', 'journalnode') }
-    return { groups: [group], servers: part === 'server' ? servers : (this.quorum ?? servers) }
+        ? { nameNodes: [], server: servers }
+        : { nameNodes, journalnode: members('jn', 'journalnode'), server: this.quorum ?? servers }
+    return { nameservices: [{ name: '', ...nameservice }], otherJournals: [] }
   }
 
   trial = async () => ({

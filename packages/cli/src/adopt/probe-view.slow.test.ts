@@ -16,6 +16,6 @@ test('the view leaves out a second name of the same NameNodes', async () => {
   const options = entries.flatMap(([key, value]) => ['-D', `${key}=${value}`])
   const args = [...options, 'adopt', '--probe', 'zkfc']
   const { stdout } = await runAt(site, site.hostOf('sales', 'nn2'), args, { stdin: ['view'] })
-  const { groups } = JSON.parse(stdout.replace('ready', ''))
-  expect(groups.map(({ nameservice }) => nameservice)).toEqual(['sales', 'logs'])
+  const { nameservices } = JSON.parse(stdout.replace('ready', ''))
+  expect(nameservices.map(({ name }) => name)).toEqual(['sales', 'logs'])
 })

@@ -1,9 +1,9 @@
-/** Reduces the status of a cluster to what an adoption needs. */
+/** Asks HDFS what an adoption needs to know, and rolls its edit log. */
 import { haveSameNameNodes } from '@baton/diagnosis/check'
 import { getNameServiceIds, NamenodeProtocol, type Configuration } from '@baton/hadoop'
 import { messageOf, parseAddress } from '@baton/runtime'
 import { readZooCfg, type ServerConfig } from '@baton/server'
-import type { View } from '@baton/setup'
+import type { ClusterView } from '@baton/diagnosis/spare'
 import { findOwnNameNodes } from '@baton/host/daemons/local-daemons'
 import type { Login } from '../shared/cluster/command-login.ts'
 import { ipcClients } from '../shared/cluster/ipc-clients.ts'
@@ -18,7 +18,7 @@ export function readServerConfig(io: CliIo, file: string): Promise<ServerConfig>
     .then(({ disk, exec }) => readZooCfg(disk, file, { environment: io.env, exec }))
 }
 
-export async function viewHdfs(io: CliIo, conf: Configuration, login: Login): Promise<View> {
+export async function viewHdfs(io: CliIo, conf: Configuration, login: Login): Promise<ClusterView> {
   const { nameservices, otherJournals } = await queryStanding(io, {
     conf,
     login,
@@ -31,17 +31,15 @@ export async function viewHdfs(io: CliIo, conf: Configuration, login: Login): Pr
   const distinct = nameservices.filter(
     ({ name }) => name === ownName || !haveSameNameNodes(conf, name, ownName),
   )
-  const groups = distinct.map(({ name, nameNodes, journalnode = [], lists }) => ({
-    ...(isFederated && { nameservice: name }),
+  const withOwn = distinct.map(({ name, nameNodes, ...quorums }) => ({
+    ...quorums,
+    name: isFederated ? name : '',
     nameNodes: nameNodes.map(node => ({
       ...node,
       isHere: own.some(one => one.nameserviceId === name && one.namenodeId === node.id),
     })),
-    members: journalnode,
-    lists,
   }))
-  const servers = distinct[0]?.server?.filter(({ isUnlisted }) => !isUnlisted) ?? []
-  return { groups, otherJournals, servers }
+  return { nameservices: withOwn, otherJournals }
 }
 
 /** Returns the refusals. A standby also rolls the edit log every two minutes, so none is fatal. */

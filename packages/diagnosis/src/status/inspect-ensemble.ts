@@ -1,7 +1,6 @@
 /** Asks an ensemble without the site files, as `baton adopt` must on a host with only ZooKeeper. */
 import { formatAddress, type Address, type Runtime } from '@baton/runtime'
-import type { Member } from '../core/spare/cluster.ts'
-import type { MemberList } from '../core/status/facts/member-list.ts'
+import type { ClusterView } from '../core/spare/cluster.ts'
 import { viewServers } from '../core/status/evidence/server-members.ts'
 import { CLOSED, type CoordinationServerFacts } from '../core/status/facts/facts.ts'
 import { askCoordinationServer, SRVR_FORBIDDEN } from './ask-coordination-server.ts'
@@ -21,7 +20,7 @@ const NOT_SERVING = { kind: 'withheld', why: 'it does not serve' } as const
 export async function inspectEnsemble(
   runtime: Runtime,
   { addresses, own, config }: Configured,
-): Promise<{ readonly members: readonly Member[]; readonly lists: readonly MemberList[] }> {
+): Promise<ClusterView> {
   const sessions = new ServerSessions(runtime)
   const ask = async (address: Address): Promise<CoordinationServerFacts> => {
     const server = await askCoordinationServer(runtime, address)
@@ -39,7 +38,8 @@ export async function inspectEnsemble(
     const asked = isDown ? answers.map(server => ({ ...server, own: NOT_SERVING })) : answers
     const { lists, further } = await collectServerLists(runtime, asked, config, ask)
     const here = asked.find(({ address }) => own !== undefined && address === formatAddress(own))
-    return { lists, members: viewServers([...asked, ...further], server => server === here) }
+    const server = viewServers([...asked, ...further], one => one === here)
+    return { nameservices: [{ name: '', nameNodes: [], server, lists }], otherJournals: [] }
   } finally {
     await sessions.close()
   }

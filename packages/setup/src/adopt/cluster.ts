@@ -1,10 +1,8 @@
 /** What an adoption needs to know about the rest of the cluster. The command line implements it. */
-import type { ClusterView, Member, MemberList, NameNodeView } from '@baton/diagnosis/spare'
+import type { ClusterView, Member } from '@baton/diagnosis/spare'
 import type { Account, Variables } from '@baton/host/access/host-reader'
 import type { Host } from '../operations/host.ts'
 import type { Part } from './parts.ts'
-
-export type { Member, NameNodeView }
 
 /** How to run `baton` with the account, files and settings of a daemon. */
 export interface Identity {
@@ -17,22 +15,6 @@ export interface Identity {
   readonly cwd: string
   /** Options of `baton`, such as `-D key=value`. */
   readonly options: readonly string[]
-}
-
-/** A nameservice with its JournalNodes, or an ensemble, which has no NameNodes. */
-export interface QuorumGroup {
-  /** The name that commands need. It is absent if the site files have only one nameservice. */
-  readonly nameservice?: string
-  readonly nameNodes: readonly NameNodeView[]
-  readonly members: readonly Member[]
-  readonly lists?: readonly MemberList[] | undefined
-}
-
-export interface View {
-  readonly groups: readonly QuorumGroup[]
-  readonly otherJournals?: ClusterView['otherJournals']
-  /** The coordination servers that the daemon's files name. */
-  readonly servers: readonly Member[]
 }
 
 /** What Baton's daemon would do with the files and settings of the Java daemon. */
@@ -65,7 +47,11 @@ export interface Lock {
 }
 
 export interface Cluster {
-  view(identity: Identity): Promise<View | Failed>
+  /**
+   * The name of a nameservice is empty if the site files have only one, because commands then need
+   * none. A coordination server sees one nameservice without NameNodes.
+   */
+  view(identity: Identity): Promise<ClusterView | Failed>
   /** Tries the start of Baton's daemon, without opening a port or changing a file. */
   trial(identity: Identity): Promise<Trial | Failed>
   /** Asks the active NameNodes to begin a new segment of the edit log. They may refuse. */
@@ -79,4 +65,10 @@ export interface Surroundings {
   readonly cluster: Cluster
   /** The text of deploy/shellprofile.d/baton-units.sh. */
   readonly profile: string
+}
+
+/** Returns the coordination servers that the daemon's files name. */
+export function listServers(view: ClusterView | Failed | undefined): readonly Member[] {
+  if (view === undefined || 'failure' in view) return []
+  return view.nameservices[0]?.server?.filter(({ isUnlisted }) => !isUnlisted) ?? []
 }

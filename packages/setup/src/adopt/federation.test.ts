@@ -20,16 +20,16 @@ function federate(cluster: FakeCluster, pairs: Record<string, number[]>, done: n
         cluster.changes[name + host] = { isBaton: done.includes(host) }
     const view = await single(identity)
     if (identity.part === 'server') return view
-    const groups = Object.entries(pairs).map(([nameservice, hosts], port) => ({
-      nameservice,
-      members: view.groups[0].members,
+    const nameservices = Object.entries(pairs).map(([name, hosts], port) => ({
+      ...view.nameservices[0],
+      name,
       nameNodes: hosts.map((host, at) => ({
         ...{ id: `nn${at + 1}`, address: `host${host}:${port}`, isHere: host === 1 },
         state: at === 0 ? 'active' : 'standby',
         controller: { isBaton: done.includes(host), holdsLock: at === 0 },
       })),
     }))
-    return { ...view, groups }
+    return { ...view, nameservices }
   }
   return cluster
 }

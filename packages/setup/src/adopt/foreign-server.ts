@@ -1,15 +1,16 @@
 /** Tells the coordination server of HDFS from a ZooKeeper that another application runs on this host. */
+import type { ClusterView, Member } from '@baton/diagnosis/spare'
 import type { Daemon } from '@baton/host/daemons/daemons'
 import type { Host } from '../operations/host.ts'
-import type { Cluster, Failed, Member, View } from './cluster.ts'
+import { listServers, type Cluster, type Failed } from './cluster.ts'
 import { identityOf } from './identity.ts'
 
 /** Returns undefined if one of the two views names no servers. */
 function namesServer(
-  hdfs: View | Failed | undefined,
-  ensemble: View | Failed | undefined,
+  hdfs: ClusterView | Failed | undefined,
+  ensemble: ClusterView | Failed | undefined,
 ): boolean | undefined {
-  const [named, members] = [serversOf(hdfs), serversOf(ensemble)]
+  const [named, members] = [listServers(hdfs), listServers(ensemble)]
   if (named.length === 0 || members.length === 0) return undefined
   return localPorts(named).some(port => localPorts(members).includes(port))
 }
@@ -32,14 +33,10 @@ export async function whyForeign(
   // The plan refuses a server whose files cannot be read.
   if ('failure' in ensemble) return undefined
   // A host with only ZooKeeper has no site files, but the controllers leave a znode.
-  const addresses = ensemble.servers.map(({ address }) => address)
+  const addresses = listServers(ensemble).map(({ address }) => address)
   const root = await cluster.lock(addresses, 'read')
   if ('failure' in root) return `its znodes cannot be read (${root.failure})`
   return root.znodes.includes('hadoop-ha') ? undefined : 'it has no znode /hadoop-ha'
-}
-
-function serversOf(view: View | Failed | undefined): readonly Member[] {
-  return view !== undefined && 'servers' in view ? view.servers : []
 }
 
 function localPorts(members: readonly Member[]): readonly string[] {

@@ -1,8 +1,9 @@
 /** Names the cluster's next step of an adoption or of the way back. */
 import { batonCmd, cmd, shellWord } from '@baton/runtime'
+import type { ClusterView, Member, Nameservice } from '@baton/diagnosis/spare'
 import type { Daemon } from '@baton/host/daemons/daemons'
 import { BY_HAND, sectionForSeveral } from './by-hand.ts'
-import type { QuorumGroup, Member, View } from './cluster.ts'
+import { listServers } from './cluster.ts'
 import { NOUNS, type Part } from './parts.ts'
 
 export interface Progress {
@@ -22,23 +23,22 @@ function otherHostsOf(daemons: readonly Pick<Member, 'address' | 'isHere'>[]): r
 }
 
 /** Lists the cluster's controllers, JournalNodes and coordination servers. */
-function partsOf({ groups, servers }: View): readonly DaemonLocation[] {
-  const controllers = groups
-    .flatMap(group => group.nameNodes)
+function partsOf(view: ClusterView): readonly DaemonLocation[] {
+  const controllers = view.nameservices
+    .flatMap(nameservice => nameservice.nameNodes)
     .flatMap(({ address, isHere, controller }): DaemonLocation | readonly [] =>
       controller ? { part: 'zkfc', address, isHere, isBaton: controller.isBaton } : [],
     )
-  // The group of an ensemble has no NameNodes, and its members are the servers.
-  const journalNodes = groups.flatMap(({ nameNodes, members }) => (nameNodes[0] ? members : []))
+  const journalNodes = view.nameservices.flatMap(({ journalnode = [] }) => journalnode)
   return [
     ...controllers,
     ...journalNodes.map((one): DaemonLocation => ({ ...one, part: 'journalnode' })),
-    ...servers.map((one): DaemonLocation => ({ ...one, part: 'server' })),
+    ...listServers(view).map((one): DaemonLocation => ({ ...one, part: 'server' })),
   ]
 }
 
 /** A daemon that hides its software counts neither as done nor as left. */
-export function nextStep(view: View, asker: Daemon, progress: Progress): string {
+export function nextStep(view: ClusterView, asker: Daemon, progress: Progress): string {
   const step = findHostStep(view, asker, progress)
   if (step !== undefined) return step
   const unknown = otherHostsOf(partsOf(view).filter(({ isBaton }) => isBaton === undefined))
@@ -64,11 +64,13 @@ function describeSeveral(host: string, part: Part): string {
 }
 
 /** The hosts without an active NameNode come first, and this host before the others. */
-function findHostStep(view: View, asker: Daemon, progress: Progress): string | undefined {
+function findHostStep(view: ClusterView, asker: Daemon, progress: Progress): string | undefined {
   const { isUndo, undone, refused } = progress
   const left = listRemainingDaemons(view, isUndo)
   const leftHere = left.filter(({ isHere }) => isHere).map(({ part }) => part)
-  const activeHere = view.groups.filter(group => listActive(group).some(({ isHere }) => isHere))
+  const activeHere = view.nameservices.filter(nameservice =>
+    listActive(nameservice).some(({ isHere }) => isHere),
+  )
   const accepted = undone.filter(part => !refused.includes(part))
   const needsSwitchover =
     activeHere.length > 0 && accepted.some(part => part === 'namenode' || part === 'zkfc')
@@ -83,8 +85,10 @@ function findHostStep(view: View, asker: Daemon, progress: Progress): string | u
   const command = runAdopt('all', isUndo)
   if (isWorkHere && activeHere.length === 0) return `On this host, ${command}`
 
-  const activeOn = (host: string): readonly QuorumGroup[] =>
-    view.groups.filter(group => listActive(group).some(one => hostOf(one) === host))
+  const activeOn = (host: string): readonly Nameservice[] =>
+    view.nameservices.filter(nameservice =>
+      listActive(nameservice).some(one => hostOf(one) === host),
+    )
   const hosts = otherHostsOf(left)
   const ordinary = hosts.filter(host => findSeveral(view, host) === undefined)
   const free = ordinary.filter(host => activeOn(host).length === 0)
@@ -96,47 +100,49 @@ function findHostStep(view: View, asker: Daemon, progress: Progress): string | u
   // Such a host comes before the switchovers, which may make its NameNodes active.
   if (special !== undefined) return special
   if (!isWorkHere && hosts.length === 0) return undefined
-  const groups = isWorkHere ? activeHere : hosts.flatMap(activeOn)
-  const switchovers = groups.map(group => `"${switchoverCommand(group, asker)}"`).join(' and ')
+  const moved = isWorkHere ? activeHere : hosts.flatMap(activeOn)
+  const switchovers = moved
+    .map(nameservice => `"${switchoverCommand(nameservice, asker)}"`)
+    .join(' and ')
   const last = isWorkHere ? 'this host' : hosts.join(', then on ')
   const parts = isWorkHere && refused.length > 0 ? accepted.join(' ') : 'all'
   return `On a NameNode's host, run ${switchovers}. Then, on ${last}, ${runAdopt(parts, isUndo)}`
 }
 
 function listRemainingDaemons(
-  view: View,
+  view: ClusterView,
   isUndo: boolean,
 ): readonly Omit<DaemonLocation, 'isBaton'>[] {
-  const unsupervised = view.groups
-    .flatMap(group => group.nameNodes)
+  const unsupervised = view.nameservices
+    .flatMap(nameservice => nameservice.nameNodes)
     .filter(({ isUnsupervised }) => isUnsupervised && !isUndo)
     .map(({ address, isHere }) => ({ part: 'namenode' as const, address, isHere }))
   return [...unsupervised, ...partsOf(view).filter(({ isBaton }) => isBaton === isUndo)]
 }
 
-function listActive({ nameNodes }: QuorumGroup): QuorumGroup['nameNodes'] {
+function listActive({ nameNodes }: Nameservice): Nameservice['nameNodes'] {
   return nameNodes.filter(({ state }) => state === 'active')
 }
 
 /** Returns a part of which another host has several daemons. */
-function findSeveral(view: View, host: string): Part | undefined {
+function findSeveral(view: ClusterView, host: string): Part | undefined {
   const hasSeveral = (daemons: readonly Pick<Member, 'address'>[]): boolean =>
     new Set(daemons.filter(one => hostOf(one) === host).map(({ address }) => address)).size > 1
-  if (hasSeveral(view.groups.flatMap(group => group.nameNodes))) return 'namenode'
+  if (hasSeveral(view.nameservices.flatMap(nameservice => nameservice.nameNodes))) return 'namenode'
   return (['journalnode', 'server'] as const).find(part =>
     hasSeveral(partsOf(view).filter(one => one.part === part)),
   )
 }
 
-function switchoverCommand({ nameservice }: QuorumGroup, { user, conf }: Daemon): string {
-  const selection = nameservice === undefined ? '' : ` -ns ${shellWord(nameservice)}`
+function switchoverCommand({ name }: Nameservice, { user, conf }: Daemon): string {
+  const selection = name === '' ? '' : ` -ns ${shellWord(name)}`
   return cmd`sudo -u ${shellWord(user)} baton --conf ${shellWord(conf)} switchover${selection}`
 }
 
 const START_AGENT = `So that applications leave a lost NameNode host at once, run ${cmd`sudo systemctl enable --now baton-client-agent`} on their hosts, or on the Routers' hosts if they use Routers: see deploy/clients.md.`
 
-function describeEnd(view: View, { isUndo }: Progress): string {
-  const seesHdfs = view.groups.some(({ nameNodes }) => nameNodes.length > 0)
+function describeEnd(view: ClusterView, { isUndo }: Progress): string {
+  const seesHdfs = view.nameservices.some(({ nameNodes }) => nameNodes.length > 0)
   const parts = 'controllers, JournalNodes and coordination servers'
   if (!isUndo) {
     return seesHdfs

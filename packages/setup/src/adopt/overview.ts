@@ -4,7 +4,7 @@ import { findDaemons, type Daemon } from '@baton/host/daemons/daemons'
 import { allFlags, ATTACH_FLAG } from '@baton/host/daemons/flags'
 import type { Host } from '../operations/host.ts'
 import { BY_HAND } from './by-hand.ts'
-import type { Cluster } from './cluster.ts'
+import { listServers, type Cluster } from './cluster.ts'
 import { identityOf } from './identity.ts'
 import { nextStep } from './next-step.ts'
 import { isPart, PARTS, type Part } from './parts.ts'
@@ -125,7 +125,7 @@ async function findNextStep(
   const view = await cluster.view(identity)
   if ('failure' in view) return `The state of the cluster is unknown: ${view.failure}`
   // A ZooKeeper that the view lacks belongs to another application.
-  const isNamed = view.servers.some(({ isHere }) => isHere)
+  const isNamed = listServers(view).some(({ isHere }) => isHere)
   const isShared = several.includes('namenode') || hasSeveralNameNodes(view)
   const refused: readonly Part[] = isShared ? ['namenode', 'zkfc', ...several] : several
   // For the parts that are replaced by hand, the view says what is left.

@@ -8,6 +8,7 @@ import { BY_HAND, sectionForSeveral } from './by-hand.ts'
 import { hasMonitoring, lostProtections } from './identity.ts'
 import { coupledUnitOf } from './old-names.ts'
 import { adviseToRepeat, mustBeRepeated } from './outdated.ts'
+import { listServers } from './cluster.ts'
 import { NOUNS, PARTS, type Part, type Refusal } from './parts.ts'
 import type { Proposal } from './proposal.ts'
 import { assumptionsOf, hasSeveralNameNodes, reasonsNotToStop } from './quorum.ts'
@@ -224,8 +225,7 @@ function planReplacement(facts: PartFacts, daemon: Daemon): readonly Entry[] {
 /** The reasons that apply in both directions. */
 function findClusterRefusals(facts: PartFacts, isUndo: boolean): readonly Entry[] {
   const { part, view, obstacles = [], startProblems = [] } = facts
-  const isSingle =
-    part === 'server' && view !== undefined && 'servers' in view && view.servers.length === 1
+  const isSingle = part === 'server' && listServers(view).length === 1
   return [
     ...(view === undefined ? [] : reasonsNotToStop(part, view, isUndo)),
     ...(view === undefined ? [] : assumptionsOf(part, view, isUndo)),

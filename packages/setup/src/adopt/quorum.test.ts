@@ -10,8 +10,13 @@ const ACTIVE = { id: 'nn2', isHere: false, state: 'active' }
 const UNSEEN = { id: 'nn2', isHere: false }
 const FAILED = { failure: 'the probe has failed' }
 
-const group = (members, nameNodes = [STANDBY, ACTIVE]) => ({ members, nameNodes })
-const view = (...groups) => ({ groups })
+const group = (members, nameNodes = [STANDBY, ACTIVE]) => ({
+  name: '',
+  journalnode: members,
+  server: members,
+  nameNodes,
+})
+const view = (...nameservices) => ({ nameservices, otherJournals: [] })
 const quorum = (...members) => view(group(members))
 const pair = (...nameNodes) => view(group([], nameNodes))
 

@@ -1,8 +1,9 @@
 /** Asks whether the cluster can do without a daemon for a moment, and decides when it is ready again. */
-import { findObstacles, listAssumptions, type ClusterView } from '@baton/diagnosis/spare'
+import { findObstacles, listAssumptions } from '@baton/diagnosis/spare'
+import type { ClusterView, Member, NameNodeView, Nameservice } from '@baton/diagnosis/spare'
 import { commandCompleter, Configuration } from '@baton/hadoop'
 import { batonCmd } from '@baton/runtime'
-import type { Failed, QuorumGroup, Member, NameNodeView, View } from './cluster.ts'
+import type { Failed } from './cluster.ts'
 import { NOUNS, type Part, type Refusal } from './parts.ts'
 
 const NO_EDIT_YET = 'has not received an edit yet'
@@ -11,7 +12,7 @@ const EMPTY_CONFIGURATION = Configuration.fromEntries([])
 /** Returns the reasons against stopping this host's daemon now. */
 export function reasonsNotToStop(
   part: Part,
-  view: View | Failed,
+  view: ClusterView | Failed,
   isUndo: boolean,
 ): readonly Refusal[] {
   const noun = NOUNS[part]
@@ -19,7 +20,7 @@ export function reasonsNotToStop(
     const text = `The state of the cluster is unknown: ${view.failure}`
     return [{ text, remedy: 'Correct that, and run this command again.', kind: 'unseen' }]
   }
-  if (ownGroups(part, view).length === 0) {
+  if (ownNameservices(part, view).length === 0) {
     const text = `The files of the ${noun} name no ${noun} with an address of this host.`
     return [
       {
@@ -33,19 +34,25 @@ export function reasonsNotToStop(
 }
 
 /** Returns the sentences that name what was assumed, if there is no reason against the stop. */
-export function assumptionsOf(part: Part, view: View | Failed, isUndo: boolean): readonly string[] {
+export function assumptionsOf(
+  part: Part,
+  view: ClusterView | Failed,
+  isUndo: boolean,
+): readonly string[] {
   if ('failure' in view || reasonsNotToStop(part, view, isUndo).length > 0) return []
   const loss = { purpose: purposeOf(part, isUndo), parts: [part] }
-  return ownGroups(part, view).flatMap(group =>
-    listAssumptions(toClusterView(part, { ...view, groups: [group] }), loss).map(text =>
-      inNameservice(group.nameservice, text),
+  return ownNameservices(part, view).flatMap(one =>
+    listAssumptions({ ...view, nameservices: [one] }, loss).map(text =>
+      inNameservice(one.name, text),
     ),
   )
 }
 
 /** True if the site files give this host a NameNode of more than one nameservice. */
-export function hasSeveralNameNodes(view: View | Failed | undefined): boolean {
-  return view !== undefined && 'groups' in view && ownGroups('namenode', view).length > 1
+export function hasSeveralNameNodes(view: ClusterView | Failed | undefined): boolean {
+  return (
+    view !== undefined && 'nameservices' in view && ownNameservices('namenode', view).length > 1
+  )
 }
 
 function inNameservice(nameservice: string | undefined, text: string): string {
@@ -61,46 +68,41 @@ function purposeOf(part: Part, isUndo: boolean): 'restart' | 'rescue' {
  * True unless the view shows that the cluster can do without this host's daemon. It cannot do without
  * the active NameNode, its controller, or a member that counts and completes a majority.
  */
-export function mayBeNeeded(part: Part, view: View | Failed): boolean {
+export function mayBeNeeded(part: Part, view: ClusterView | Failed): boolean {
   if ('failure' in view) return true
-  const groups = ownGroups(part, view)
-  if (groups.length === 0) return true
+  const own = ownNameservices(part, view)
+  if (own.length === 0) return true
   if (part === 'journalnode' || part === 'server') {
     // Hadoop caches its metrics, so a JournalNode that seems to be joining may count already.
-    const mayCount = ({ members }: Pick<QuorumGroup, 'members'>): boolean => {
+    const mayCount = (members: readonly Member[] = []): boolean => {
       const { fault, isRefusing = false, isJoining = false } = findOnThisHost(members) ?? {}
       return fault === undefined || isRefusing || isJoining
     }
-    const otherJournals = view.otherJournals?.filter(mayCount) ?? []
-    const counting = { ...view, groups: groups.filter(mayCount), otherJournals }
-    return findRefusals(part, counting, 'rescue').length > 0
+    const otherJournals = view.otherJournals.filter(({ members }) => mayCount(members))
+    const nameservices = own.filter(one => mayCount(one[part]))
+    return findRefusals(part, { nameservices, otherJournals }, 'rescue').length > 0
   }
-  return groups.some(({ nameNodes }) => {
+  return own.some(({ nameNodes }) => {
     const { state, controller } = findOnThisHost(nameNodes) ?? {}
     if (state === 'active' || controller?.holdsLock) return true
     return state === undefined && !nameNodes.some(other => other.state === 'active')
   })
 }
 
-function ownGroups(part: Part, { groups }: View): readonly QuorumGroup[] {
-  const hasMembers = part === 'journalnode' || part === 'server'
-  return groups.filter(group =>
-    (hasMembers ? group.members : group.nameNodes).some(({ isHere }) => isHere),
-  )
+/** Returns the nameservices in which this host has such a daemon. */
+function ownNameservices(part: Part, { nameservices }: ClusterView): readonly Nameservice[] {
+  return nameservices.filter(one => {
+    const daemons = part === 'journalnode' || part === 'server' ? one[part] : one.nameNodes
+    return daemons?.some(({ isHere }) => isHere)
+  })
 }
 
-function toClusterView(part: Part, view: View): ClusterView {
-  const nameservices = ownGroups(part, view).map(({ nameservice, nameNodes, members, lists }) => ({
-    name: nameservice ?? '',
-    lists,
-    nameNodes,
-    ...(part === 'server' ? { server: members } : { journalnode: members }),
-  }))
-  return { nameservices, otherJournals: view.otherJournals ?? [] }
-}
-
-function findRefusals(part: Part, view: View, purpose: 'restart' | 'rescue'): readonly Refusal[] {
-  const cluster = toClusterView(part, view)
+function findRefusals(
+  part: Part,
+  view: ClusterView,
+  purpose: 'restart' | 'rescue',
+): readonly Refusal[] {
+  const cluster = { ...view, nameservices: ownNameservices(part, view) }
   const obstacles = findObstacles(cluster, { purpose, parts: [part] })
   return obstacles.map(({ kind, text, remedy, risk, nameservice }) => ({
     text: inNameservice(nameservice, text),
@@ -114,7 +116,7 @@ function findRefusals(part: Part, view: View, purpose: 'restart' | 'rescue'): re
 /** Only a JournalNode that has taken an edit since its start is in the open segment. */
 interface Edits {
   /** An earlier view of the same process. */
-  readonly first: View | undefined
+  readonly first: ClusterView | undefined
   /** How many open segments the process has written to. That decides if it does not tell its txid. */
   readonly segmentCount: number
 }
@@ -122,36 +124,37 @@ interface Edits {
 /** Says why this host's new daemon is not ready yet, or returns undefined. */
 export function whyNotReady(
   part: Part,
-  view: View | Failed,
+  view: ClusterView | Failed,
   { first, segmentCount }: Edits,
 ): string | undefined {
   if ('failure' in view) return view.failure
-  const groups = ownGroups(part, view)
-  if (groups.length === 0) return 'its files do not name this host'
-  const before = first && ownGroups(part, first)
-  const faults = groups.map(({ members, nameNodes }, at) => {
-    const [member, nameNode] = [findOnThisHost(members), findOnThisHost(nameNodes)]
-    if (part === 'namenode') return nameNode?.fault
-    if (part === 'zkfc') return nameNode?.controller?.fault
+  const own = ownNameservices(part, view)
+  if (own.length === 0) return 'its files do not name this host'
+  const before = first && ownNameservices(part, first)
+  const faults = own.map((one, at) => {
+    if (part === 'namenode') return findOnThisHost(one.nameNodes)?.fault
+    if (part === 'zkfc') return findOnThisHost(one.nameNodes)?.controller?.fault
+    const member = findOnThisHost(one[part])
     if (member?.isRefusing) return part === 'server' || segmentCount > at ? undefined : NO_EDIT_YET
     if (part === 'server' || member?.fault !== undefined) return member?.fault
-    const firstTxid = findOnThisHost(before?.[at]?.members ?? [])?.lastTxid ?? Infinity
+    const firstTxid = findOnThisHost(before?.[at]?.journalnode)?.lastTxid ?? Infinity
     return (member?.lastTxid ?? 0) > firstTxid ? undefined : NO_EDIT_YET
   })
   const at = faults.findIndex(one => one !== undefined)
-  const nameservice = groups[at]?.nameservice
+  const nameservice = own[at]?.name
   return faults[at] && `${nameservice ? `in ${nameservice}, ` : ''}it ${faults[at]}`
 }
 
 /** True if this host's JournalNode has reported its last txid for all its journals, or refuses to. */
-export function hasAnswered(view: View | Failed): view is View {
+export function hasAnswered(view: ClusterView | Failed): view is ClusterView {
   if ('failure' in view) return false
-  return ownGroups('journalnode', view).every(
-    ({ members }) =>
-      findOnThisHost(members)?.lastTxid !== undefined || findOnThisHost(members)?.isRefusing,
+  return ownNameservices('journalnode', view).every(
+    ({ journalnode }) =>
+      findOnThisHost(journalnode)?.lastTxid !== undefined ||
+      findOnThisHost(journalnode)?.isRefusing,
   )
 }
 
-function findOnThisHost<T extends Member | NameNodeView>(all: readonly T[]): T | undefined {
+function findOnThisHost<T extends Member | NameNodeView>(all: readonly T[] = []): T | undefined {
   return all.find(({ isHere }) => isHere)
 }

@@ -1,5 +1,6 @@
 /** Collects what a plan needs to know. Nothing here changes the host. */
 import { dirname } from 'node:path'
+import type { ClusterView } from '@baton/diagnosis/spare'
 import { findDaemons, type Daemon } from '@baton/host/daemons/daemons'
 import type { Obstacle } from '@baton/host/access/obstacle'
 import { sideEffectsOf } from '@baton/host/daemons/side-effects'
@@ -9,16 +10,21 @@ import { followLinks, writeProblem } from '../operations/account-files.ts'
 import { scriptProblems } from '../operations/hadoop-script.ts'
 import type { Host } from '../operations/host.ts'
 import { startProblems } from '../operations/start-record.ts'
-import type { Failed, Identity, Lock, Surroundings, Trial, View } from './cluster.ts'
+import type { Failed, Identity, Lock, Surroundings, Trial } from './cluster.ts'
+import { listServers } from './cluster.ts'
 import { whyForeign } from './foreign-server.ts'
 import { identityOf, withWildcardAddresses } from './identity.ts'
 import { ownProgramOf, sideEffectsOfOldUnits } from './old-names.ts'
 import { findOutdated, mustBeRepeated, updatedAdoption } from './outdated.ts'
 import type { Part, Risk } from './parts.ts'
 import { newDirectories, propose, type Proposal } from './proposal.ts'
+import { reasonsNotToStop } from './quorum.ts'
 import { keepsUnit, readRecords, type Adoption } from './records.ts'
 import { isRetired, readDisabled, type Disabled } from './retirement.ts'
-import { readSettledView } from './settled-view.ts'
+
+/** Hadoop's JournalNode caches its metrics for ten seconds. */
+const CATCH_UP_MS = 15_000
+const POLL_MS = 1_000
 
 export interface Request {
   readonly parts: readonly Part[]
@@ -48,7 +54,7 @@ export interface PartFacts {
   /** What the operations on a host would refuse in an undo or an update. */
   readonly obstacles?: readonly Obstacle[]
   readonly trial?: Trial | Failed
-  readonly view?: View | Failed
+  readonly view?: ClusterView | Failed
 }
 
 export interface Survey {
@@ -91,10 +97,14 @@ export async function surveyHost(around: Surroundings, request: Request): Promis
     ask('namenode'),
   ])
   const parts = { journalnode, server, namenode, zkfc: await ask('zkfc', namenode) }
-  const views = Object.values(parts).flatMap(({ view }) => (view && 'groups' in view ? view : []))
+  const views = Object.values(parts).flatMap(({ view }) =>
+    view && 'nameservices' in view ? view : [],
+  )
   // This host's ZooKeeper may belong to another ensemble than the one that HDFS uses.
-  const ofHdfs = views.filter(({ groups }) => groups.some(({ nameNodes }) => nameNodes.length > 0))
-  const members = [...ofHdfs, ...views].find(view => view.servers.length > 0)?.servers ?? []
+  const ofHdfs = views.filter(({ nameservices }) =>
+    nameservices.some(({ nameNodes }) => nameNodes.length > 0),
+  )
+  const members = [...ofHdfs, ...views].map(listServers).find(all => all.length > 0) ?? []
   const servers = members.map(({ address }) => address)
   if (views.length === 0) return { parts, servers }
   if (servers.length === 0)
@@ -143,6 +153,37 @@ async function surveyPart(
     trial,
     view: await readSettledView(around, part, await identityForQueries(host, identity)),
   }
+}
+
+/**
+ * Reads the state of the cluster just after the previous host may have finished.
+ * With Kerberos, a host without a NameNode sees only the metrics of the other JournalNodes. So one
+ * that has just restarted can still seem to be joining, after its own host has seen it take edits.
+ */
+async function readSettledView(
+  { host, cluster }: Pick<Surroundings, 'host' | 'cluster'>,
+  part: Part,
+  asker: Identity,
+): Promise<ClusterView | Failed> {
+  const untilMs = host.now() + CATCH_UP_MS
+  for (;;) {
+    const isLast = host.now() >= untilMs
+    const view = await cluster.view(asker)
+    if (isLast || part !== 'journalnode' || !lacksJoiningMember(view)) return view
+    await host.sleep(POLL_MS)
+  }
+}
+
+function lacksJoiningMember(view: ClusterView | Failed): boolean {
+  if ('failure' in view) return false
+  const members = [
+    ...view.nameservices.flatMap(one => one.journalnode ?? []),
+    ...view.otherJournals.flatMap(one => one.members),
+  ]
+  return (
+    members.some(({ isHere, isJoining, fault }) => !isHere && isJoining && fault !== undefined) &&
+    reasonsNotToStop('journalnode', view, false).some(({ kind }) => kind === 'majority')
+  )
 }
 
 /** Returns the controller's NameNode. Among several, that is the only one with the same site files. */

@@ -1,10 +1,11 @@
 /** The two waits of a step: until the cluster can do without a daemon, and until a daemon is ready. */
+import type { ClusterView } from '@baton/diagnosis/spare'
 import { openFilesOf, processesOf } from '@baton/host/daemons/daemons'
 import type { HostProcess } from '@baton/host/access/host-reader'
 import { unitOf } from '@baton/host/units/systemd'
 import { CommandFailure } from '@baton/runtime/command-errors'
 import type { Host } from '../operations/host.ts'
-import type { Surroundings, View } from './cluster.ts'
+import type { Surroundings } from './cluster.ts'
 import { NOUNS, type Refusal, type Risk } from './parts.ts'
 import { refusalForHeldLock, type Plan } from './plan.ts'
 import { hasAnswered, reasonsNotToStop, whyNotReady } from './quorum.ts'
@@ -89,7 +90,7 @@ export async function awaitReady(
   const restarts = unit === undefined ? 0 : (await unitOf(host, unit)).restarts
   let [saidMs, rollAtMs, rollCount] = [-Infinity, 0, 0]
   let pid: number | undefined
-  let first: View | undefined
+  let first: ClusterView | undefined
   for (;;) {
     const view = await cluster.view(asker)
     const [running] = await processesOf(host, part)

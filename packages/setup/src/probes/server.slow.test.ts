@@ -1,6 +1,7 @@
 import { readZooCfg, startServer } from '@baton/server'
 import { Simulation } from '@baton/simulation'
 import { expect, test } from 'vitest'
+import { listServers } from '../adopt/cluster.ts'
 import { assumptionsOf, reasonsNotToStop } from '../adopt/quorum.ts'
 import { viewEnsemble } from './server.ts'
 
@@ -49,12 +50,12 @@ test.each([
   async (_, running, id, survives) => {
     const sim = startEnsemble(running)
     const view = await viewOn(sim, `h${id}`)
-    expect(view.servers.flatMap(({ fault }) => fault ?? [])).toEqual([])
+    expect(listServers(view).flatMap(({ fault }) => fault ?? [])).toEqual([])
     expect(reasonsNotToStop('server', view, false)).toMatchObject(
       survives ? [] : [{ kind: 'majority' }],
     )
     sim.host(`h${id}`).crash()
-    expect((await viewOn(sim, 'h1')).servers.some(({ isLeader }) => isLeader)).toBe(survives)
+    expect(listServers(await viewOn(sim, 'h1')).some(({ isLeader }) => isLeader)).toBe(survives)
   },
 )
 
@@ -82,7 +83,7 @@ test('adopt does not rely on zoo.cfg if the servers accept no session in time', 
 test('adopt does not take a timeout for a need of TLS if the servers forbid srvr', async () => {
   // Baton's server always allows `srvr`, but refuses `conf` in the same words.
   const view = await viewOn(startEnsemble([]), 'h2', runtime => withoutSessions(runtime, 'conf'))
-  expect(view.servers[0].fault).toContain('whitelist')
+  expect(listServers(view)[0].fault).toContain('whitelist')
   expect(assumptionsOf('server', view, false)).toEqual([])
   expect(reasonsNotToStop('server', view, false)).not.toEqual([])
 })

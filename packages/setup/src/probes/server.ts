@@ -1,10 +1,11 @@
 /** Finds out what an adoption must know about a coordination server and its ensemble. */
+import type { ClusterView } from '@baton/diagnosis/spare'
 import { inspectEnsemble } from '@baton/diagnosis/status'
 import type { Runtime } from '@baton/runtime'
 import { isWildcard, secureClientAddress, type ServerConfig } from '@baton/server'
-import type { Trial, View } from '../adopt/cluster.ts'
+import type { Trial } from '../adopt/cluster.ts'
 
-export async function viewEnsemble(runtime: Runtime, config: ServerConfig): Promise<View> {
+export async function viewEnsemble(runtime: Runtime, config: ServerConfig): Promise<ClusterView> {
   const { quorum, clientAddress } = config
   const inLines = [...(quorum?.verifier.servers.values() ?? [])].map(server => {
     const isHere = server.sid === quorum?.myId
@@ -19,15 +20,11 @@ export async function viewEnsemble(runtime: Runtime, config: ServerConfig): Prom
     ...(clientAddress.host === '0.0.0.0' && { host: 'localhost' }),
   }
   const servers = quorum === undefined ? [{ address: single, isHere: true }] : inLines
-  const { members, lists } = await inspectEnsemble(runtime, {
+  return inspectEnsemble(runtime, {
     addresses: servers.map(({ address }) => address),
     own: servers.find(({ isHere }) => isHere)?.address,
     config: quorum?.verifier.text ?? '',
   })
-  return {
-    groups: [{ nameNodes: [], members, lists }],
-    servers: members.filter(({ isUnlisted }) => !isUnlisted),
-  }
 }
 
 /** By default, ZooKeeper listens on every interface, and Baton on fewer. */

@@ -35,13 +35,13 @@ test.each([
     const [leader, follower] = ['leader', 'follower'].map(mode => kept[modes.indexOf(mode)])
     expect(String((await clientOf(teardown, leader).getConfig()).data)).toContain('server.5=')
 
-    const { members, lists } = await inspectEnsemble(createNodeRuntime(), {
+    const view = await inspectEnsemble(createNodeRuntime(), {
       addresses: kept.map(({ client }) => client),
       own: follower.client,
       config: '',
     })
     const nameNodes = [{ id: 'nn1', state: 'active' }]
-    const nameservices = [{ name: 'a', nameNodes, server: members, lists }]
+    const nameservices = [{ ...view.nameservices[0], name: 'a', nameNodes }]
     const ask = purpose =>
       findObstacles({ nameservices, otherJournals: [] }, { purpose, parts: ['server'] })
     expect(ask('restart').map(({ remedy }) => remedy)).toEqual(againstStop)

@@ -1,5 +1,5 @@
 export { PARTS } from '../spare/cluster.ts'
-export type { ClusterView, Member, NameNodeView, Part } from '../spare/cluster.ts'
+export type { ClusterView, Member, NameNodeView, Nameservice, Part } from '../spare/cluster.ts'
 export type { MemberList } from '../status/facts/member-list.ts'
 export { judgeTestFence, type FenceScope, type FenceVerdict } from './fence-text.ts'
 export { UPGRADING } from './reason-text.ts'
