@@ -1,4 +1,9 @@
 export * from './core/ensemble.ts'
-export type { ListedServer, Membership } from './core/status/facts/facts.ts'
-export { askEnsemble, askJoiningServer, askMember, askStandalone } from './ensemble/members.ts'
-export type { ServerAccess } from './ensemble/member-sessions.ts'
+export type { ListedServer, Membership } from './core/facts/facts.ts'
+export {
+  askEnsemble,
+  askJoiningServer,
+  askMember,
+  askStandalone,
+} from './collector/servers/ask-ensemble.ts'
+export type { ServerAccess } from './collector/servers/member-sessions.ts'

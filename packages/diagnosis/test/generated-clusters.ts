@@ -1,6 +1,6 @@
 /** Generates the facts of clusters in which a few things are wrong. */
 import fc from 'fast-check'
-import { NO_ANSWER, REFUSED, type NameserviceFacts } from '../src/core/status/facts/facts.ts'
+import { NO_ANSWER, REFUSED, type NameserviceFacts } from '../src/core/facts/facts.ts'
 import { completeReport } from './controller-report.ts'
 
 export const answered = value => ({ kind: 'answered', value })

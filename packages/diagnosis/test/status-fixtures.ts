@@ -8,7 +8,7 @@ import {
   type Answer,
   type NameNodeFacts,
   type NameserviceFacts,
-} from '../src/core/status/facts/facts.ts'
+} from '../src/core/facts/facts.ts'
 import { takeoverBy } from '../src/core/status/evidence/readiness.ts'
 import { buildStatus as buildFromAnswers } from '../src/core/status/verdict/status.ts'
 import { asPiped } from '../../runtime/test/as-piped.ts'

@@ -2,7 +2,7 @@ import { ZooKeeper } from '@baton/client'
 import { parseAddress } from '@baton/runtime'
 import { createNodeRuntime } from '@baton/runtime/node'
 import { expect, onTestFinished, test } from 'vitest'
-import { haveDifferentTrees } from '../../../diagnosis/src/status/compare-trees.ts'
+import { haveDifferentTrees } from '../../../diagnosis/src/collector/servers/compare-trees.ts'
 import { startServer } from '../../test/running-server.ts'
 
 const runtime = createNodeRuntime()

@@ -1,7 +1,7 @@
 /* Adds each kind of adverse fact to various faults, and looks for it on the first screen. */
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { NO_ANSWER, REFUSED } from '../../../diagnosis/src/core/status/facts/facts.ts'
+import { NO_ANSWER, REFUSED } from '../../../diagnosis/src/core/facts/facts.ts'
 import { buildStatus } from '../../../diagnosis/src/core/status/verdict/status.ts'
 import { asPiped } from '../../../runtime/test/as-piped.ts'
 import { renderBrief } from './render-brief.ts'

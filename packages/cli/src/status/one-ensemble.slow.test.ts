@@ -5,9 +5,9 @@ import { freePorts } from '@baton/runtime/node/free-ports'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { temporaryDirectory } from '../../../../test/support/paths.ts'
 import { run } from '../../test/test-io.ts'
-import { AnswerCache } from '../../../diagnosis/src/status/answer-cache.ts'
-import { askCoordinationServer } from '../../../diagnosis/src/status/ask-coordination-server.ts'
-import { EnsembleComparison } from '../../../diagnosis/src/status/ensemble-comparison.ts'
+import { AnswerCache } from '../../../diagnosis/src/collector/answer-cache.ts'
+import { askCoordinationServer } from '../../../diagnosis/src/collector/servers/ask-coordination-server.ts'
+import { EnsembleComparison } from '../../../diagnosis/src/collector/servers/ensemble-comparison.ts'
 import { TestEnsemble } from '../../../demo/src/node/testing/test-ensemble.ts'
 
 const { path: root, remove } = temporaryDirectory('one-ensemble')

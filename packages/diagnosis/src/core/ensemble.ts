@@ -1,9 +1,9 @@
 /** The rules of `baton ensemble`, which judges the servers of one list without any site files. */
 import { maxOf } from '@baton/runtime'
 import type { QuorumVerifier } from '@baton/server'
-import { findServerFault, type ServerFault } from './status/evidence/server-members.ts'
-import { valueOf, whyNot } from './status/facts/answers.ts'
-import type { ListedServer, Membership } from './status/facts/facts.ts'
+import { findServerFault, type ServerFault } from './standing/server.ts'
+import { valueOf, whyNot } from './facts/answers.ts'
+import type { ListedServer, Membership } from './facts/facts.ts'
 
 const PROBLEMS: Readonly<Record<Exclude<ServerFault, 'withheld'>, string>> = {
   silent: 'it does not answer',

@@ -8,7 +8,7 @@ import {
 } from '@baton/hadoop'
 import { named, type Subject } from '../subjects.ts'
 import { locate } from '../status/evidence/daemons.ts'
-import type { HostFacts } from '../status/facts/facts.ts'
+import type { HostFacts } from '../facts/facts.ts'
 import { findCopiedId, findLoopbackNames, NAME_NODE_ID_KEY } from '../status/evidence/identity.ts'
 import type { Rule } from './findings.ts'
 import { about, nameNodesIn, nameNodesOf, nameservicesOf } from './name-nodes.ts'

@@ -1,7 +1,7 @@
 /** The answer of `baton fence test --really` in sentences. */
 import type { Identity } from '@baton/hadoop'
 import { unreachable } from '@baton/runtime'
-import type { ClusterView } from '../spare/cluster.ts'
+import type { ClusterView } from '../standing/standing.ts'
 import { decideTestFence, type FenceRefusal, type Neighbor } from '../spare/fence-verdict.ts'
 import { wordReason } from './reason-text.ts'
 import { wordRemarks } from './remark-text.ts'

@@ -1,8 +1,8 @@
 /** The sentence and the remedy for each reason against the loss of a host. */
 import { batonCmd, batonCmdOnOne, cmd, hdfsCmd, withSudo } from '@baton/runtime'
 import { ABANDONED_JOURNALS } from '../known-keys.ts'
-import type { OtherJournal } from '../spare/cluster.ts'
-import type { QuorumPart } from '../status/facts/member-list.ts'
+import type { OtherJournal } from '../standing/standing.ts'
+import type { QuorumPart } from '../facts/member-list.ts'
 import type { Loss } from '../spare/loss.ts'
 import type { Handover, Reason, ReasonDetails } from '../spare/reasons.ts'
 import { wordShortfall } from './shortfall-text.ts'

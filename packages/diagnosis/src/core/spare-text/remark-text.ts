@@ -1,6 +1,6 @@
 /** The sentences that say what remains after a "yes", what was not judged, and what was assumed. */
 import { cmd, hdfsCmd, hdfsCmdAt, shellWord } from '@baton/runtime'
-import type { ClusterView } from '../spare/cluster.ts'
+import type { ClusterView } from '../standing/standing.ts'
 import type { Count, Remark, RemarkDetails } from '../spare/reasons.ts'
 import { nameParties, NOUNS } from './words.ts'
 

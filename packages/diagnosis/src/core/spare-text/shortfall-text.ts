@@ -1,6 +1,6 @@
 /** Says why one list of members would have no quorum, and what the operator can do. */
 import { batonCmd } from '@baton/runtime'
-import type { QuorumPart } from '../status/facts/member-list.ts'
+import type { QuorumPart } from '../facts/member-list.ts'
 import { weightsIn } from '../spare/lists.ts'
 import type { Loss } from '../spare/loss.ts'
 import type { Reason } from '../spare/reasons.ts'

@@ -1,5 +1,5 @@
 /** Asks `core/spare` whether a cluster can spare a host, and returns the answer in sentences. */
-import type { ClusterView, Part } from '../spare/cluster.ts'
+import type { ClusterView, Part } from '../standing/standing.ts'
 import type { Loss } from '../spare/loss.ts'
 import { findAssumptions, findReasons } from '../spare/needs.ts'
 import type { Marks, Reason } from '../spare/reasons.ts'

@@ -1,7 +1,7 @@
 /** The names and the pieces of advice that several sentences share. */
 import { batonCmd, batonCmdOnOne, clusterCmd, hdfsAccountCmd } from '@baton/runtime'
-import type { ObserverView, Part } from '../spare/cluster.ts'
-import type { MemberList } from '../status/facts/member-list.ts'
+import type { ObserverView, Part } from '../standing/standing.ts'
+import type { MemberList } from '../facts/member-list.ts'
 import type { Purpose } from '../spare/loss.ts'
 
 export interface Advice {

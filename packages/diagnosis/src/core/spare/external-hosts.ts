@@ -1,5 +1,5 @@
 /** Tells by their names which members run outside Kubernetes, and so share no node with a pod. */
-import type { Member } from './cluster.ts'
+import type { Member } from '../standing/standing.ts'
 
 /** The forms of the names of Services and pods, also as the search path of a pod completes them. */
 const CLUSTER_NAME = /^(?:[^.]+-\d+\.)?[^.]+(?:\.[^.]+)?$|\.(?:svc|pod)(?:\.|$)/

@@ -1,6 +1,6 @@
 /** Each running party has its own list of members. During a change, these lists differ. */
 import { readQuorumRule } from '@baton/server/membership'
-import type { MemberList } from '../status/facts/member-list.ts'
+import type { MemberList } from '../facts/member-list.ts'
 
 /** Returns the `group.N` and `weight.N` lines, which are none for a plain majority. */
 export function weightsIn(list: MemberList | undefined): readonly string[] {

@@ -1,5 +1,5 @@
 /** The question: which daemons of one host are lost, and how careful the answer must be. */
-import type { Part } from './cluster.ts'
+import type { Part } from '../standing/standing.ts'
 
 /**
  * - `stop`: an operator stops the parts for an unknown time.

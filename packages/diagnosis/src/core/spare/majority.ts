@@ -1,7 +1,7 @@
 /** The only place that counts a quorum. A vote is true for a member that takes part. */
 import { majorityOf } from '@baton/journal'
 import { readQuorumRule } from '@baton/server/membership'
-import type { MemberList } from '../status/facts/member-list.ts'
+import type { MemberList } from '../facts/member-list.ts'
 
 /** True if more than half of the members take part. */
 export function isMajority(votes: readonly boolean[]): boolean {

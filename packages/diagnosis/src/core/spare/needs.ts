@@ -3,8 +3,8 @@
  * `adopt` and `fence test --really` all ask `findReasons`. What is not seen to remain counts as
  * lost. No controller asks, so nothing here keeps one from attempting a failover.
  */
-import { type ClusterView, type Nameservice } from './cluster.ts'
-import { QUORUMS } from '../status/facts/member-list.ts'
+import { type ClusterView, type Nameservice } from '../standing/standing.ts'
+import { QUORUMS } from '../facts/member-list.ts'
 import { isExternal } from './external-hosts.ts'
 import { traitsOf, type Loss, type Purpose } from './loss.ts'
 import {

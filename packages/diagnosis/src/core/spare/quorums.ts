@@ -1,6 +1,6 @@
 /** Judges a quorum under the lists of the parties that depend on it. `needs.ts` names those. */
-import type { Nameservice } from './cluster.ts'
-import type { MemberList, QuorumPart } from '../status/facts/member-list.ts'
+import type { Nameservice } from '../standing/standing.ts'
+import type { MemberList, QuorumPart } from '../facts/member-list.ts'
 import { groupLists, isDisputed } from './lists.ts'
 import { traitsOf, type Loss } from './loss.ts'
 import type { Reason } from './reasons.ts'

@@ -1,6 +1,6 @@
 /** What this folder answers, as data. `core/spare-text` has the sentences. */
-import type { ObserverView, OtherJournal, Part } from './cluster.ts'
-import type { MemberList, QuorumPart } from '../status/facts/member-list.ts'
+import type { ObserverView, OtherJournal, Part } from '../standing/standing.ts'
+import type { MemberList, QuorumPart } from '../facts/member-list.ts'
 import type { Shortfall } from './shortfall.ts'
 
 /** Programs such as the playbooks decide by these words, so they must keep their meaning. */

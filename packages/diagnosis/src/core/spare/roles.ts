@@ -1,5 +1,5 @@
 /** The checks of NameNodes and DataNodes that the table in `needs.ts` names. */
-import type { ClusterView, NameNodeView, Nameservice } from './cluster.ts'
+import type { ClusterView, NameNodeView, Nameservice } from '../standing/standing.ts'
 import { traitsOf, type Loss } from './loss.ts'
 import type { Handover, Reason } from './reasons.ts'
 

@@ -1,5 +1,5 @@
 /** Finds out why one list of members would have no quorum. */
-import type { Member } from './cluster.ts'
+import type { Member } from '../standing/standing.ts'
 import type { Loss } from './loss.ts'
 import { holds, tally, type Quorum, type Tally, type Voter } from './tally.ts'
 

@@ -1,7 +1,7 @@
 /** The answer of `baton ok-to-stop`: which parts stop, what remains, and what was not judged. */
-import { PARTS } from './cluster.ts'
-import { QUORUMS } from '../status/facts/member-list.ts'
-import type { ClusterView, Nameservice, OtherJournal, Part } from './cluster.ts'
+import { PARTS } from '../standing/standing.ts'
+import { QUORUMS } from '../facts/member-list.ts'
+import type { ClusterView, Nameservice, OtherJournal, Part } from '../standing/standing.ts'
 import type { Loss } from './loss.ts'
 import { findAssumptions, findReasons } from './needs.ts'
 import type { Count, Reason, Remark } from './reasons.ts'

@@ -1,6 +1,6 @@
 /** Sorts the voters of one party's list by what becomes of them. `majority.ts` does the counting. */
-import type { Member } from './cluster.ts'
-import type { MemberList, QuorumPart } from '../status/facts/member-list.ts'
+import type { Member } from '../standing/standing.ts'
+import type { MemberList, QuorumPart } from '../facts/member-list.ts'
 import { isExternal } from './external-hosts.ts'
 import { traitsOf, type Loss } from './loss.ts'
 import { canLoseAnyOne, isQuorum } from './majority.ts'

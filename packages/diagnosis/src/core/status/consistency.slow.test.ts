@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { findCause, listCauses } from '../findings.ts'
-import type { NameserviceFacts } from './facts/facts.ts'
+import type { NameserviceFacts } from '../facts/facts.ts'
 import { buildStatus, type NameserviceStatus } from './verdict/status.ts'
 import { EXIT_CODES } from './verdict/verdict.ts'
 import {

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { completeReport } from '../../../test/controller-report.ts'
 import { judgeRunning } from '../check/running-rules.ts'
 import { preflight } from '../switchover/preflight.ts'
-import { REFUSED } from './facts/facts.ts'
+import { REFUSED } from '../facts/facts.ts'
 import { buildStatus } from './verdict/status.ts'
 
 const tell = value => ({ kind: 'answered', value })

@@ -3,9 +3,9 @@ import { expect, test } from 'vitest'
 import { completeReport } from '../../../test/controller-report.ts'
 import { asPiped } from '../../../../runtime/test/as-piped.ts'
 import { withEvidence } from './evidence/evidence.ts'
-import { findExitDuringScript } from '../../status/exit-during-script.ts'
+import { findExitDuringScript } from '../../collector/name-nodes/exit-during-script.ts'
 import { listCauses } from '../findings.ts'
-import { CLOSED, NO_ANSWER, REFUSED } from './facts/facts.ts'
+import { CLOSED, NO_ANSWER, REFUSED } from '../facts/facts.ts'
 import { buildStatus } from './verdict/status.ts'
 
 /* The hosts h1 to h3 as seen from h2. nn1 has the lock, and nothing answers on its host. */

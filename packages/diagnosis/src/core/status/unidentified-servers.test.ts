@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { NO_ANSWER, REFUSED } from './facts/facts.ts'
+import { NO_ANSWER, REFUSED } from '../facts/facts.ts'
 import { buildStatus } from './verdict/status.ts'
 
 const tell = value => ({ kind: 'answered', value })

@@ -1,6 +1,6 @@
 /** The checks that must pass before a switchover. This module does no I/O. */
 import { batonCmdOnOne } from '@baton/runtime'
-import type { Finding, NameNodeStatus, NameserviceStatus } from '../../status/index.ts'
+import type { Finding, NameNodeStatus, NameserviceStatus } from '../../status.ts'
 import {
   causeOfPause,
   describeEndOfPause,
@@ -11,9 +11,9 @@ import {
 import { isSerious } from '../comparison/differences.ts'
 import { isMajority } from '../spare/majority.ts'
 import { locate } from '../status/evidence/daemons.ts'
-import { findFaultIn } from '../status/evidence/server-members.ts'
+import { findFaultIn } from '../standing/server.ts'
 import { describeDoubt } from '../status/evidence/readiness.ts'
-import { transitionCommand } from '../status/advice/observer-commands.ts'
+import { transitionCommand } from '../standing/observer-commands.ts'
 import { ruleOf } from '../status/rules/index.ts'
 import { about, isAbout } from '../subjects.ts'
 

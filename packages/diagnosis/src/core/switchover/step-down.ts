@@ -3,7 +3,7 @@ import { describeStall, type StallCause } from '@baton/hadoop'
 import { batonCmd, batonCmdOnOne } from '@baton/runtime'
 import { about } from '../subjects.ts'
 import { locate } from '../status/evidence/daemons.ts'
-import type { Finding, NameNodeStatus } from '../../status/index.ts'
+import type { Finding, NameNodeStatus } from '../../status.ts'
 import type { Check, Preflight } from './preflight.ts'
 
 interface Obstacle {

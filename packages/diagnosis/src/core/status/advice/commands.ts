@@ -3,8 +3,8 @@
  * and the way in which it is run: by systemd, by Hadoop's scripts, or in pods.
  */
 import { batonCmd, cmd, hdfsCmdAt, launchedBy, shellWord } from '@baton/runtime'
-import { hostOf } from '../facts/answers.ts'
-import type { Daemon, NameNodeFacts, NameserviceFacts, Unit } from '../facts/facts.ts'
+import { hostOf } from '../../facts/answers.ts'
+import type { Daemon, NameNodeFacts, NameserviceFacts, Unit } from '../../facts/facts.ts'
 import { podOf } from '../evidence/pod-names.ts'
 import { describePod, killInPod, logOfPod, podLauncher, restartPod } from './pods.ts'
 

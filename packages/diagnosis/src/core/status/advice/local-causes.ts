@@ -1,8 +1,8 @@
 /** The advice for a silent daemon of this host, if its process or the owner of its port explains it. */
 import { cmd } from '@baton/runtime'
-import { evidenceOf, hostOf, isLate } from '../facts/answers.ts'
+import { evidenceOf, hostOf, isLate } from '../../facts/answers.ts'
 import { commandTo, type Setup } from './commands.ts'
-import type { Answer, Daemon, LocalProcess, Unit } from '../facts/facts.ts'
+import type { Answer, Daemon, LocalProcess, Unit } from '../../facts/facts.ts'
 
 export function findLocalUnit({ setup }: Setup, daemon: Daemon, host: string): Unit | undefined {
   const unit = setup?.units[daemon]

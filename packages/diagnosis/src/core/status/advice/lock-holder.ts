@@ -3,9 +3,9 @@
  * does not reach the holder, until a session timeout has passed.
  */
 import { ageText } from '@baton/runtime'
-import { reportOf, sessionTimeoutOf } from '../facts/answers.ts'
+import { reportOf, sessionTimeoutOf } from '../../facts/answers.ts'
 import { adviseStatusOn, firewallOf } from './commands.ts'
-import type { NameNodeFacts } from '../facts/facts.ts'
+import type { NameNodeFacts } from '../../facts/facts.ts'
 import type { View } from '../view/view.ts'
 
 /** A server checks for expired sessions once a tick, which is at most half a session timeout. */

@@ -6,8 +6,8 @@
  * its NameNode, so no advice deletes a pod because a controller is silent.
  */
 import { batonCmd, batonCmdOnOne, cmd } from '@baton/runtime'
-import { isRefused } from '../facts/answers.ts'
-import type { Answer, Daemon } from '../facts/facts.ts'
+import { isRefused } from '../../facts/answers.ts'
+import type { Answer, Daemon } from '../../facts/facts.ts'
 import type { Pod } from '../evidence/pod-names.ts'
 
 /** The names of the containers in the manifests of `deploy/container`. */

@@ -1,10 +1,10 @@
 /** The advice for a daemon that does not answer. It goes only as far as `evidence.ts` can conclude. */
 import { batonCmd, cmd, withSudo } from '@baton/runtime'
 import type { Found } from '../../findings.ts'
-import { evidenceOf, hostOf, isDown, isRefused, isUnresolved, portOf } from '../facts/answers.ts'
+import { evidenceOf, hostOf, isDown, isRefused, isUnresolved, portOf } from '../../facts/answers.ts'
 import { commandForLog, commandOn, logCommand, type Setup } from './commands.ts'
 import type { Member } from '../evidence/evidence.ts'
-import type { Answer, Daemon, NameserviceFacts } from '../facts/facts.ts'
+import type { Answer, Daemon, NameserviceFacts } from '../../facts/facts.ts'
 import { adviseOnProcess } from './local-causes.ts'
 import { podOf } from '../evidence/pod-names.ts'
 import { adviseOnSilentPod } from './pods.ts'

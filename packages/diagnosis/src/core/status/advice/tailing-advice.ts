@@ -1,9 +1,9 @@
 /** The advice for a standby that lags, which depends on the NameNodes' release of Hadoop. */
 import { FREQUENT_ROLLS, IN_PROGRESS_TAILING, isInProgressTailingSafe } from '@baton/hadoop'
 import { batonCmd, cmd } from '@baton/runtime'
-import { valueOf } from '../facts/answers.ts'
+import { valueOf } from '../../facts/answers.ts'
 import { startCommandFor } from './commands.ts'
-import type { NameNodeFacts } from '../facts/facts.ts'
+import type { NameNodeFacts } from '../../facts/facts.ts'
 import { runsInPods } from '../evidence/pod-names.ts'
 import type { View } from '../view/view.ts'
 

@@ -1,8 +1,8 @@
 /** Reads the freezes, kills, takeovers by the lease and fencing runs from the reports of the controllers. */
 import { ageText } from '@baton/runtime'
 import { timeOfDay, type AutomaticAction, type FencingRun } from '@baton/zkfc'
-import { reportOf } from '../facts/answers.ts'
-import type { NameNodeFacts } from '../facts/facts.ts'
+import { reportOf } from '../../facts/answers.ts'
+import type { NameNodeFacts } from '../../facts/facts.ts'
 
 const SHOWN_FOR_MS = 24 * 3_600_000
 

@@ -1,9 +1,9 @@
 /** Compares what a standby's controller reaches with what this host reaches. */
 import type { UnreachedMember } from '@baton/zkfc'
-import { allJournalNodes, allServers, reportOf } from '../facts/answers.ts'
-import { mayServe } from './server-members.ts'
-import type { NameNodeFacts, NameserviceFacts } from '../facts/facts.ts'
-import { refusesNewWriter } from '../../spare-view/journal-members.ts'
+import { allJournalNodes, allServers, reportOf } from '../../facts/answers.ts'
+import { mayServe } from '../../standing/server.ts'
+import type { NameNodeFacts, NameserviceFacts } from '../../facts/facts.ts'
+import { refusesNewWriter } from '../../standing/journal-node.ts'
 
 /**
  * Returns the members that would count for a takeover as seen from here, but that the controller of

@@ -7,9 +7,9 @@ import {
   type Subject,
   type SubjectRef,
 } from '../../subjects.ts'
-import { hostOf, portOf } from '../facts/answers.ts'
+import { hostOf, portOf } from '../../facts/answers.ts'
 import { findHost, listListeningIps } from './evidence.ts'
-import type { Answer, Daemon, NameNodeFacts, NameserviceFacts } from '../facts/facts.ts'
+import type { Answer, Daemon, NameNodeFacts, NameserviceFacts } from '../../facts/facts.ts'
 
 export interface AskedDaemon {
   readonly daemon: Daemon

@@ -1,6 +1,6 @@
 /** Collects what the daemons have refused to tell this caller. That is no fault of the daemons. */
-import { causeOf, reportOf, whyNot } from '../facts/answers.ts'
-import type { Answer, NameNodeFacts, NameserviceFacts } from '../facts/facts.ts'
+import { causeOf, reportOf, whyNot } from '../../facts/answers.ts'
+import type { Answer, NameNodeFacts, NameserviceFacts } from '../../facts/facts.ts'
 
 export interface Denial {
   /** What could not be checked, such as "the JournalNodes". */

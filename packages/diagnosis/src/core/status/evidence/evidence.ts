@@ -3,14 +3,14 @@
  * that listens at another address, and a firewall that rejects all look the same. A conclusion needs
  * a second witness: this host's table of sockets, the NameNode's own controller, or another port.
  */
-import { causeOf, hostOf, isRefused, ownReportOf, portOf, valueOf } from '../facts/answers.ts'
+import { causeOf, hostOf, isRefused, ownReportOf, portOf, valueOf } from '../../facts/answers.ts'
 import type {
   Answer,
   Evidence,
   HostFacts,
   NameNodeFacts,
   NameserviceFacts,
-} from '../facts/facts.ts'
+} from '../../facts/facts.ts'
 
 export interface Member {
   readonly address: string

@@ -6,10 +6,10 @@ import { isLoopbackOrAny } from '@baton/hadoop'
 import { majorityOf } from '@baton/journal'
 import { preferredIp } from '@baton/runtime'
 import { about } from '../../subjects.ts'
-import { hostOf, valueOf } from '../facts/answers.ts'
-import { isServing } from './server-members.ts'
+import { hostOf, valueOf } from '../../facts/answers.ts'
+import { isServing } from '../../standing/server.ts'
 import { listListeningIps } from './evidence.ts'
-import type { HostFacts, Namespace, NameNodeFacts, NameserviceFacts } from '../facts/facts.ts'
+import type { HostFacts, Namespace, NameNodeFacts, NameserviceFacts } from '../../facts/facts.ts'
 
 /** Compares the ids that both sides report. Two formats may share a cluster id, but no other id. */
 export function isSameNamespace(one: Namespace, other: Namespace): boolean {

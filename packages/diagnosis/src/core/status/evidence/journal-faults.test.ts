@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { judgeJournalNodes } from './journal-faults.ts'
-import { faultsOf } from '../../spare-view/journal-members.ts'
+import { faultsOf } from '../../standing/journal-node.ts'
 
 const OURS = { clusterId: 'c1', namespaceId: 7 }
 const told = value => ({ kind: 'answered', value })

@@ -8,9 +8,9 @@
  * If all followers agree on another list, theirs is assumed, and the leader's is kept as `shown`.
  */
 import { readQuorumRule } from '@baton/server/membership'
-import { valueOf } from '../facts/answers.ts'
-import type { CoordinationServerFacts } from '../facts/facts.ts'
-import type { MemberList } from '../facts/member-list.ts'
+import { valueOf } from '../../facts/answers.ts'
+import type { CoordinationServerFacts } from '../../facts/facts.ts'
+import type { MemberList } from '../../facts/member-list.ts'
 import { describeList, groupLists } from '../../spare/lists.ts'
 import { isQuorum } from '../../spare/majority.ts'
 

@@ -1,8 +1,8 @@
 /** Reads from a controller's report why its lease is off, although it is configured. */
 import { LEASE_ADVICE } from '@baton/zkfc'
 import type { LeaseFault } from '@baton/zkfc'
-import { listProblems, reportOf } from '../facts/answers.ts'
-import type { NameNodeFacts } from '../facts/facts.ts'
+import { listProblems, reportOf } from '../../facts/answers.ts'
+import type { NameNodeFacts } from '../../facts/facts.ts'
 import { quoteProblem, type Reasoned } from './reasons.ts'
 
 export interface FoundLeaseFault extends Required<Reasoned> {

@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest'
 import { asPiped } from '../../../../../runtime/test/as-piped.ts'
-import { hostOf } from '../facts/answers.ts'
-import { NO_ANSWER, REFUSED } from '../facts/facts.ts'
+import { hostOf } from '../../facts/answers.ts'
+import { NO_ANSWER, REFUSED } from '../../facts/facts.ts'
 import { chooseConfig } from './leader-list.ts'
 import { findObstacles, listAssumptions } from '../../spare-text/verdicts.ts'
 import { listServerLists } from './server-lists.ts'
-import { viewServers } from './server-members.ts'
+import { viewServers } from '../../standing/server.ts'
 
 const tell = value => ({ kind: 'answered', value })
 const lines = (hosts, more = '') =>

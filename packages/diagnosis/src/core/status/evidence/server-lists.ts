@@ -1,9 +1,9 @@
 /** Finds the voters of each server's `/zookeeper/config` among the servers that were asked. */
 import { formatAddress, isLoopback, type Address } from '@baton/runtime'
 import { isWildcard, readQuorumRule, type QuorumServer } from '@baton/server/membership'
-import { portOf, valueOf, whyNot } from '../facts/answers.ts'
-import type { CoordinationServerFacts } from '../facts/facts.ts'
-import type { MemberList, Places } from '../facts/member-list.ts'
+import { portOf, valueOf, whyNot } from '../../facts/answers.ts'
+import type { CoordinationServerFacts } from '../../facts/facts.ts'
+import type { MemberList, Places } from '../../facts/member-list.ts'
 import { correctLeaderList } from './leader-list.ts'
 
 type Servers = readonly CoordinationServerFacts[]

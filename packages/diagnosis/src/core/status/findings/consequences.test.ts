@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { merged } from '../../check/findings.ts'
 import { judgeRunning } from '../../check/running-rules.ts'
 import { listCauses } from '../../findings.ts'
-import { NO_ANSWER, REFUSED } from '../facts/facts.ts'
+import { NO_ANSWER, REFUSED } from '../../facts/facts.ts'
 import { asPiped } from '../../../../../runtime/test/as-piped.ts'
 import {
   LEASE,

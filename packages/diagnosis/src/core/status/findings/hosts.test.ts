@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { NO_ANSWER, REFUSED, type Answer, type NameserviceFacts } from '../facts/facts.ts'
+import { NO_ANSWER, REFUSED, type Answer, type NameserviceFacts } from '../../facts/facts.ts'
 import {
   FORCE,
   SINCE,

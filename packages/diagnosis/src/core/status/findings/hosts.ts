@@ -5,10 +5,10 @@
  */
 import { batonCmd } from '@baton/runtime'
 import { about, isAbout } from '../../subjects.ts'
-import { causeOf, hostOf, isLate, isRefused } from '../facts/answers.ts'
+import { causeOf, hostOf, isLate, isRefused } from '../../facts/answers.ts'
 import { withCause } from './consequences.ts'
 import { listDaemons, locate, type AskedDaemon } from '../evidence/daemons.ts'
-import type { Daemon, HostFacts, NameNodeFacts } from '../facts/facts.ts'
+import type { Daemon, HostFacts, NameNodeFacts } from '../../facts/facts.ts'
 import { collectFindings, CUT_OFF } from './findings.ts'
 import { findProcess } from '../advice/local-causes.ts'
 import { findOutlivedLock } from '../advice/lock-holder.ts'

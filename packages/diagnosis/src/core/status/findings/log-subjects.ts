@@ -7,11 +7,11 @@ import {
   type Named,
   type SubjectRef,
 } from '../../subjects.ts'
-import { hostOf, portOf, valueOf } from '../facts/answers.ts'
+import { hostOf, portOf, valueOf } from '../../facts/answers.ts'
 import { hasRival } from '../advice/commands.ts'
 import { listDaemons, locate, type AskedDaemon } from '../evidence/daemons.ts'
 import { findBlockedUploader } from '../evidence/evidence.ts'
-import type { Daemon, NameNodeFacts, NameserviceFacts, Unit } from '../facts/facts.ts'
+import type { Daemon, NameNodeFacts, NameserviceFacts, Unit } from '../../facts/facts.ts'
 import { ruleOf, type Finding } from '../rules/index.ts'
 
 export interface LogSubject extends Named {

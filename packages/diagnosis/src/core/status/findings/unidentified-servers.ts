@@ -1,6 +1,6 @@
 import { batonCmd, cmd } from '@baton/runtime'
 import { about } from '../../subjects.ts'
-import { reportOf } from '../facts/answers.ts'
+import { reportOf } from '../../facts/answers.ts'
 import { locate } from '../evidence/daemons.ts'
 import type { FindingOf } from '../rules/rule.ts'
 import type { View } from '../view/view.ts'

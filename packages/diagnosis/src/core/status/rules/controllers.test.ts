@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { NameNodeFacts } from '../facts/facts.ts'
+import type { NameNodeFacts } from '../../facts/facts.ts'
 import {
   LEASE,
   SERVES,

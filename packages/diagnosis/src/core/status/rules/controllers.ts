@@ -13,7 +13,7 @@ import {
   reportOf,
   valueOf,
   whyNot,
-} from '../facts/answers.ts'
+} from '../../facts/answers.ts'
 import {
   assumesBatonUnit,
   commandToRestart,
@@ -22,7 +22,7 @@ import {
   restartThere,
   scriptTo,
 } from '../advice/commands.ts'
-import type { Answer, NameNodeFacts } from '../facts/facts.ts'
+import type { Answer, NameNodeFacts } from '../../facts/facts.ts'
 import { findLeaseFault, isLeaseFault } from '../evidence/lease-faults.ts'
 import { quoteProblem } from '../evidence/reasons.ts'
 import {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { CLOSED, NO_ANSWER } from '../facts/facts.ts'
+import { CLOSED, NO_ANSWER } from '../../facts/facts.ts'
 import {
   MEETS,
   SERVES,

@@ -2,10 +2,18 @@
 import { majorityOf } from '@baton/journal'
 import { cmd, durationText, zkfcCmd } from '@baton/runtime'
 import { about } from '../../subjects.ts'
-import { isDown, isRefused, hostOf, isLate, reportOf, valueOf, whyNot } from '../facts/answers.ts'
-import { hasDiskFault, isServing } from '../evidence/server-members.ts'
+import {
+  isDown,
+  isRefused,
+  hostOf,
+  isLate,
+  reportOf,
+  valueOf,
+  whyNot,
+} from '../../facts/answers.ts'
+import { hasDiskFault, isServing } from '../../standing/server.ts'
 import { commandForLog, firewallOf, restartThere, runsJava } from '../advice/commands.ts'
-import { NO_ANSWER, type CoordinationServerFacts, type NameNodeFacts } from '../facts/facts.ts'
+import { NO_ANSWER, type CoordinationServerFacts, type NameNodeFacts } from '../../facts/facts.ts'
 import { runsInPods } from '../evidence/pod-names.ts'
 import { adviseOnClosingServers } from '../advice/silent-daemons.ts'
 import { lacksServerQuorum } from '../view/takeover-quorums.ts'

@@ -2,7 +2,7 @@
 import { batonCmdOnOne, durationText } from '@baton/runtime'
 import { FAILURE_ADVICE, needsHost } from '@baton/zkfc'
 import type { FailureKind, FailureReport } from '@baton/zkfc'
-import { joinIds, reportOf, valueOf } from '../facts/answers.ts'
+import { joinIds, reportOf, valueOf } from '../../facts/answers.ts'
 import {
   adviseStatusOn,
   commandForLog,
@@ -10,7 +10,7 @@ import {
   firewallOf,
   runsJava,
 } from '../advice/commands.ts'
-import type { NameNodeFacts } from '../facts/facts.ts'
+import type { NameNodeFacts } from '../../facts/facts.ts'
 import { runsInPods } from '../evidence/pod-names.ts'
 import type { View } from '../view/view.ts'
 import { adviseOnSilence, answersItsController } from './silent-name-node.ts'

@@ -9,10 +9,10 @@ import {
   describeSpareMethod,
   valueOf,
   type ReportedProof,
-} from '../facts/answers.ts'
+} from '../../facts/answers.ts'
 import { commandToRestart, runsJava } from '../advice/commands.ts'
-import type { NameNodeFacts } from '../facts/facts.ts'
-import { CREATE_KEY_FOR_HADOOP } from '../facts/hadoop-ssh-keys.ts'
+import type { NameNodeFacts } from '../../facts/facts.ts'
+import { CREATE_KEY_FOR_HADOOP } from '../../facts/hadoop-ssh-keys.ts'
 import { findLeaseFault } from '../evidence/lease-faults.ts'
 import { FENCES_NOTHING } from '../advice/fencing-words.ts'
 import { haveSameReason, type Reasoned } from '../evidence/reasons.ts'

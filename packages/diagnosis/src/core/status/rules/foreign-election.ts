@@ -1,8 +1,8 @@
 /** Another cluster with the same nameservice uses the znodes of the election. */
 import { RECLAIM_ZNODE, SEPARATE_CLUSTERS } from '@baton/zkfc'
 import { about } from '../../subjects.ts'
-import { reportOf, valueOf } from '../facts/answers.ts'
-import type { NameserviceFacts } from '../facts/facts.ts'
+import { reportOf, valueOf } from '../../facts/answers.ts'
+import type { NameserviceFacts } from '../../facts/facts.ts'
 import { defineRule } from './rule.ts'
 
 export const FOREIGN_ELECTION_RULE = defineRule({

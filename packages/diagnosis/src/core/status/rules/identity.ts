@@ -1,9 +1,9 @@
 /** The rules for daemons that are not who the configuration says. They replace their symptoms. */
 import { batonCmd, cmd } from '@baton/runtime'
 import { about, isAbout } from '../../subjects.ts'
-import { hostOf, reportOf, valueOf } from '../facts/answers.ts'
+import { hostOf, reportOf, valueOf } from '../../facts/answers.ts'
 import { adviseStatusOn } from '../advice/commands.ts'
-import type { NameNodeFacts } from '../facts/facts.ts'
+import type { NameNodeFacts } from '../../facts/facts.ts'
 import { describeNamespace, findCopiedId, findForeignNameNodes } from '../evidence/identity.ts'
 import {
   findLoopbackNames,
@@ -11,7 +11,7 @@ import {
   NAME_NODE_ID_KEY,
   type ForeignNameNode,
 } from '../evidence/identity.ts'
-import { faultsOf } from '../../spare-view/journal-members.ts'
+import { faultsOf } from '../../standing/journal-node.ts'
 import { lacksMajority } from '../../spare/majority.ts'
 import type { View } from '../view/view.ts'
 import { defineRules, type Found } from './rule.ts'

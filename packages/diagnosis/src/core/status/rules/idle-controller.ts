@@ -1,9 +1,9 @@
 /** Advice for a controller that runs, but does not make its standby active, or would not. */
 import { ageText } from '@baton/runtime'
-import { listProblems, reportOf } from '../facts/answers.ts'
-import { hasDiskFault } from '../evidence/server-members.ts'
+import { listProblems, reportOf } from '../../facts/answers.ts'
+import { hasDiskFault } from '../../standing/server.ts'
 import { commandForLog, commandOn } from '../advice/commands.ts'
-import type { NameNodeFacts } from '../facts/facts.ts'
+import type { NameNodeFacts } from '../../facts/facts.ts'
 import { isChangingServer } from '../evidence/readiness.ts'
 import type { View } from '../view/view.ts'
 

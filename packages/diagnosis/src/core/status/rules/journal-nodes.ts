@@ -9,14 +9,14 @@ import {
   mayServeOthers,
   valueOf,
   whyNot,
-} from '../facts/answers.ts'
+} from '../../facts/answers.ts'
 import { adviseKill, adviseStatusOn, commandToRestart, runsJava } from '../advice/commands.ts'
 import { adviseOnBlankJournal } from './conversion.ts'
 import { describeMissingEdits } from './failed-activation.ts'
-import type { JournalFault, JournalNodeFacts, NameNodeFacts } from '../facts/facts.ts'
-import { faultsOf, isMissing, JOURNAL_FAULTS } from '../../spare-view/journal-members.ts'
+import type { JournalFault, JournalNodeFacts, NameNodeFacts } from '../../facts/facts.ts'
+import { faultsOf, isMissing, JOURNAL_FAULTS } from '../../standing/journal-node.ts'
 import { lacksMajority } from '../../spare/majority.ts'
-import { refusesEdits, refusesNewWriter } from '../../spare-view/journal-members.ts'
+import { refusesEdits, refusesNewWriter } from '../../standing/journal-node.ts'
 import { isJournalUnsure, type View } from '../view/view.ts'
 import { adviseNewJournal, adviseRecovery, adviseStarts, COPY_JOURNAL } from './members.ts'
 import {

@@ -1,7 +1,7 @@
 /** Rules for running daemons whose lists of members differ, as in the middle of a change. */
 import { batonCmdOnOne } from '@baton/runtime'
 import { about } from '../../subjects.ts'
-import type { MemberList } from '../facts/member-list.ts'
+import type { MemberList } from '../../facts/member-list.ts'
 import { groupLists } from '../../spare/lists.ts'
 import { nameParties } from '../../spare-text/words.ts'
 import type { View } from '../view/view.ts'

@@ -1,10 +1,10 @@
 /** Advice for JournalNodes and coordination servers that do not answer. */
 import { batonCmd, hdfsCmd, withSudo } from '@baton/runtime'
-import { causeOf, hostOf, whyNot } from '../facts/answers.ts'
+import { causeOf, hostOf, whyNot } from '../../facts/answers.ts'
 import { commandOn, commandTo, commandToRestart, runsJava } from '../advice/commands.ts'
 import type { Member } from '../evidence/evidence.ts'
-import type { Daemon } from '../facts/facts.ts'
-import { refusesNewWriter } from '../../spare-view/journal-members.ts'
+import type { Daemon } from '../../facts/facts.ts'
+import { refusesNewWriter } from '../../standing/journal-node.ts'
 import { lacksMajority } from '../../spare/majority.ts'
 import { adviseBeforeStart, adviseInsteadOfStart, verbFor } from '../advice/silent-daemons.ts'
 import type { View } from '../view/view.ts'

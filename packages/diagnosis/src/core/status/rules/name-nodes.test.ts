@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
 import { completeReport } from '../../../../test/controller-report.ts'
 import { listCauses } from '../../findings.ts'
-import { unlessStuck } from '../facts/answers.ts'
-import { NO_ANSWER, REFUSED } from '../facts/facts.ts'
+import { unlessStuck } from '../../facts/answers.ts'
+import { NO_ANSWER, REFUSED } from '../../facts/facts.ts'
 import {
   REPORT,
   SERVES,

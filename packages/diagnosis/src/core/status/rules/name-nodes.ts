@@ -11,10 +11,10 @@ import {
   reportOf,
   valueOf,
   whyNot,
-} from '../facts/answers.ts'
+} from '../../facts/answers.ts'
 import { startCommandFor } from '../advice/commands.ts'
 import { isDenied } from '../evidence/denials.ts'
-import type { NameNodeFacts } from '../facts/facts.ts'
+import type { NameNodeFacts } from '../../facts/facts.ts'
 import { podOf } from '../evidence/pod-names.ts'
 import { findAddresses, adviseOnRefusal, type View } from '../view/view.ts'
 import { isExplained } from './outage.ts'

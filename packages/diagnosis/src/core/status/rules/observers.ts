@@ -1,8 +1,8 @@
 /** Advice for a nameservice in which only an observer is left to take over. */
-import { valueOf } from '../facts/answers.ts'
-import { transitionCommand } from '../advice/observer-commands.ts'
+import { valueOf } from '../../facts/answers.ts'
+import { transitionCommand } from '../../standing/observer-commands.ts'
 import { adviseStart } from '../advice/silent-daemons.ts'
-import type { NameNodeFacts } from '../facts/facts.ts'
+import type { NameNodeFacts } from '../../facts/facts.ts'
 import type { View } from '../view/view.ts'
 
 function isHealthyIn(state: 'standby' | 'observer', { status, health }: NameNodeFacts): boolean {

@@ -5,8 +5,8 @@
  */
 import { classifySafeMode, isUnhealthyInSafeMode } from '@baton/hadoop'
 import { batonCmdOnOne } from '@baton/runtime'
-import { joinIds, mayServeOthers, valueOf } from '../facts/answers.ts'
-import type { NameNodeFacts } from '../facts/facts.ts'
+import { joinIds, mayServeOthers, valueOf } from '../../facts/answers.ts'
+import type { NameNodeFacts } from '../../facts/facts.ts'
 import type { View } from '../view/view.ts'
 
 export const OLD_IMAGE_GUIDE = '"Start from an old image" in deploy/backup.md'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { NO_ANSWER, REFUSED, type Answer } from '../facts/facts.ts'
+import { NO_ANSWER, REFUSED, type Answer } from '../../facts/facts.ts'
 import {
   FAILURE,
   FORCE,

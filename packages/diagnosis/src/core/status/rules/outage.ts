@@ -14,10 +14,10 @@ import {
   reportOf,
   valueOf,
   whyNot,
-} from '../facts/answers.ts'
+} from '../../facts/answers.ts'
 import { adviseStatusOn, commandForLog, commandOn, commandTo } from '../advice/commands.ts'
 import { adviseFirstStart } from './conversion.ts'
-import { REFUSED, TOO_BUSY, type NameNodeFacts } from '../facts/facts.ts'
+import { REFUSED, TOO_BUSY, type NameNodeFacts } from '../../facts/facts.ts'
 import { findProcess } from '../advice/local-causes.ts'
 import {
   adviseOnOutlivedLock,

@@ -1,7 +1,7 @@
 import { pausedUntil } from '@baton/zkfc'
 import { batonCmdOnOne } from '@baton/runtime'
 import { about } from '../../subjects.ts'
-import { reportOf } from '../facts/answers.ts'
+import { reportOf } from '../../facts/answers.ts'
 import { isPlainOutage } from './outage.ts'
 import { defineRules, errorIfNoCandidate } from './rule.ts'
 import { adviseOnSafeModePause } from './safe-mode-pause.ts'

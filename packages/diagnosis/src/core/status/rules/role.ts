@@ -1,7 +1,7 @@
 /** Rules that compare the NameNodes' reported states with the lock and the breadcrumb. */
 import { batonCmdOnOne, maxOf } from '@baton/runtime'
 import { about } from '../../subjects.ts'
-import { joinIds, reportOf, valueOf } from '../facts/answers.ts'
+import { joinIds, reportOf, valueOf } from '../../facts/answers.ts'
 import { commandForLog, stopCommands } from '../advice/commands.ts'
 import { adviseOnObserver } from './observers.ts'
 import { defineRules, delayMove } from './rule.ts'

@@ -4,9 +4,9 @@
  */
 import { classifySafeMode, findSafeModeNeed, hasUnreachableThreshold } from '@baton/hadoop'
 import { batonCmd, cmd, hdfsCmd } from '@baton/runtime'
-import { hostOf, valueOf } from '../facts/answers.ts'
+import { hostOf, valueOf } from '../../facts/answers.ts'
 import { dfsadminOn, firewallOf } from '../advice/commands.ts'
-import type { NameNodeFacts } from '../facts/facts.ts'
+import type { NameNodeFacts } from '../../facts/facts.ts'
 import { runsInPods } from '../evidence/pod-names.ts'
 import type { View } from '../view/view.ts'
 import { adviseBeforeDataNodes, OLD_IMAGE_GUIDE } from './old-image.ts'

@@ -12,11 +12,11 @@ import {
   portOf,
   ownReportOf,
   reportOf,
-} from '../facts/answers.ts'
+} from '../../facts/answers.ts'
 import { adviseKill, adviseStatusOn, commandForLog } from '../advice/commands.ts'
 import { firewallOf, startCommandFor } from '../advice/commands.ts'
 import { adviseBootstrap } from './conversion.ts'
-import type { NameNodeFacts } from '../facts/facts.ts'
+import type { NameNodeFacts } from '../../facts/facts.ts'
 import { adviseOnProcess, adviseResume, findProcess } from '../advice/local-causes.ts'
 import { podOf } from '../evidence/pod-names.ts'
 import { describePod } from '../advice/pods.ts'

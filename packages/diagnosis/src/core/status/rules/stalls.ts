@@ -1,8 +1,8 @@
 import { describeStall, HEAP_ADVICE, type StallCause } from '@baton/hadoop'
 import { batonCmd } from '@baton/runtime'
 import { about } from '../../subjects.ts'
-import { reportOf } from '../facts/answers.ts'
-import type { NameNodeFacts } from '../facts/facts.ts'
+import { reportOf } from '../../facts/answers.ts'
+import type { NameNodeFacts } from '../../facts/facts.ts'
 import type { View } from '../view/view.ts'
 import { defineRules } from './rule.ts'
 

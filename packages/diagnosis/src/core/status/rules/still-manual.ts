@@ -5,9 +5,9 @@
  */
 import { batonCmd } from '@baton/runtime'
 import { about } from '../../subjects.ts'
-import { valueOf } from '../facts/answers.ts'
+import { valueOf } from '../../facts/answers.ts'
 import { commandOn } from '../advice/commands.ts'
-import type { NameNodeFacts } from '../facts/facts.ts'
+import type { NameNodeFacts } from '../../facts/facts.ts'
 import { takeoverBy } from '../evidence/readiness.ts'
 import type { View } from '../view/view.ts'
 import { defineRule, delayMove, type Found } from './rule.ts'

@@ -2,9 +2,9 @@
 import { durationText, hdfsCmd, hdfsCmdAt } from '@baton/runtime'
 import { isCheckpointOverdue } from '@baton/zkfc'
 import { about } from '../../subjects.ts'
-import { valueOf } from '../facts/answers.ts'
+import { valueOf } from '../../facts/answers.ts'
 import { dfsadminOn } from '../advice/commands.ts'
-import type { NameNodeFacts } from '../facts/facts.ts'
+import type { NameNodeFacts } from '../../facts/facts.ts'
 import { defineRules } from './rule.ts'
 
 /**

@@ -1,5 +1,5 @@
 import { about } from '../../subjects.ts'
-import { hostOf, listProblems, valueOf } from '../facts/answers.ts'
+import { hostOf, listProblems, valueOf } from '../../facts/answers.ts'
 import { quoteProblem } from '../evidence/reasons.ts'
 import { defineRule, type Found } from './rule.ts'
 

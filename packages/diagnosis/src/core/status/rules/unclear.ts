@@ -4,7 +4,7 @@ import { needsHost } from '@baton/zkfc'
 import { batonCmdOnOne, withSudo } from '@baton/runtime'
 import { aboutFencing, about } from '../../subjects.ts'
 import { listDaemons } from '../evidence/daemons.ts'
-import { causeOf, collectProofs, isBusy, valueOf, whyNot } from '../facts/answers.ts'
+import { causeOf, collectProofs, isBusy, valueOf, whyNot } from '../../facts/answers.ts'
 import { adviseStatusOn, firewallOf } from '../advice/commands.ts'
 import {
   describeDenials,
@@ -14,7 +14,7 @@ import {
   listDenials,
 } from '../evidence/denials.ts'
 import { findBlockedUploader } from '../evidence/evidence.ts'
-import type { Answer, NameNodeFacts } from '../facts/facts.ts'
+import type { Answer, NameNodeFacts } from '../../facts/facts.ts'
 import type { Reasoned } from '../evidence/reasons.ts'
 import type { View } from '../view/view.ts'
 import { defineRules } from './rule.ts'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { NO_ANSWER } from '../facts/facts.ts'
+import { NO_ANSWER } from '../../facts/facts.ts'
 import {
   SINCE,
   besideHadoop,

@@ -19,7 +19,7 @@ import type {
   NamedNode,
   NameNodeFacts,
   NameserviceFacts,
-} from '../facts/facts.ts'
+} from '../../facts/facts.ts'
 import {
   causeOf,
   pickBestProof,
@@ -29,8 +29,8 @@ import {
   isRefused,
   valueOf,
   whyNot,
-} from '../facts/answers.ts'
-import { isServing } from '../evidence/server-members.ts'
+} from '../../facts/answers.ts'
+import { isServing } from '../../standing/server.ts'
 import { withAdverseFacts } from '../findings/adverse-facts.ts'
 import { markConsequences } from '../findings/consequences.ts'
 import { isDenied, listDenials } from '../evidence/denials.ts'

@@ -2,7 +2,7 @@
 import { ageText } from '@baton/runtime'
 import { timeOfDay } from '@baton/zkfc'
 import type { Severity } from '../../findings.ts'
-import { isBusy, isDown, joinIds, ownReportOf, valueOf } from '../facts/answers.ts'
+import { isBusy, isDown, joinIds, ownReportOf, valueOf } from '../../facts/answers.ts'
 import { isDenied } from '../evidence/denials.ts'
 import { preventsFailover } from '../findings/findings.ts'
 import {

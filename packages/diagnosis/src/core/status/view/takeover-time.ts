@@ -4,9 +4,9 @@
  */
 import { maxOf } from '@baton/runtime'
 import { LAG_TXNS_MAX } from '@baton/zkfc'
-import { reportOf, valueOf } from '../facts/answers.ts'
+import { reportOf, valueOf } from '../../facts/answers.ts'
 import { bareActivationMs, estimateLoadMs } from './edit-loading.ts'
-import type { NameNodeFacts, NameserviceFacts } from '../facts/facts.ts'
+import type { NameNodeFacts, NameserviceFacts } from '../../facts/facts.ts'
 import { countMissingEdits } from '../evidence/readiness.ts'
 
 /** `syncLimit` times `tickTime` in ZooKeeper's sample file. `srvr` does not report these keys. */

@@ -7,12 +7,12 @@ import {
   ownReportOf,
   reportOf,
   valueOf,
-} from '../facts/answers.ts'
+} from '../../facts/answers.ts'
 import { listMembers, withEvidence } from '../evidence/evidence.ts'
-import type { Answer, ElectionFacts, NameNodeFacts, NameserviceFacts } from '../facts/facts.ts'
+import type { Answer, ElectionFacts, NameNodeFacts, NameserviceFacts } from '../../facts/facts.ts'
 import { predictHostLoss, type HostLoss } from './host-loss.ts'
 import { findForeignNameNodes, listHiddenDaemons } from '../evidence/identity.ts'
-import { refusesEdits, refusesNewWriter } from '../../spare-view/journal-members.ts'
+import { refusesEdits, refusesNewWriter } from '../../standing/journal-node.ts'
 import { lacksMajority } from '../../spare/majority.ts'
 import {
   findDueHandover,

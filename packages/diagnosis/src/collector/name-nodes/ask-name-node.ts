@@ -1,0 +1,242 @@
+/** Queries a NameNode through HAServiceProtocol and its web port. */
+import type { Checkpoint, WebAccess, WebEndpoint } from '@baton/hadoop'
+import {
+  askServiceStatus,
+  COMMON_KEYS,
+  fetchCheckpoint,
+  fetchDataNodeContact,
+  fetchIsManual,
+  fetchNameNodeSoftware,
+  fetchNumber,
+  fetchPendingReportCount,
+  fetchSafeModeByRpc,
+  fetchText,
+  HAServiceProtocol,
+  type IpcClient,
+  isLockHeld,
+  nameNodeAttribute,
+  parseTxid,
+  readBean,
+  readStaleIntervalMs,
+  RemoteException,
+  revealBlocksFromFuture,
+} from '@baton/hadoop'
+import type { Clock } from '@baton/runtime'
+import type { HaServiceTarget } from '@baton/zkfc'
+import { toAnswer, CALL_LIMITS, NotInAnswer } from '../answer-of.ts'
+import { askBean } from '../ask-bean.ts'
+import { isBusy, isLate } from '../../core/facts/answers.ts'
+import { ANSWER_WITHIN_MS, type DataNodeFacts, type NameNodeFacts } from '../../core/facts/facts.ts'
+import type { AnswerCache } from '../answer-cache.ts'
+
+export interface NameNodeTools {
+  readonly client: IpcClient
+  readonly clock: Clock
+  readonly web: WebAccess
+  readonly cache: AnswerCache
+}
+
+const UNHEALTHY = 'org.apache.hadoop.ha.HealthCheckFailedException'
+
+export async function askNameNode(
+  tools: NameNodeTools,
+  target: HaServiceTarget,
+): Promise<Pick<NameNodeFacts, 'status' | 'health' | 'lastTxid' | 'safeMode' | 'software'>> {
+  const { cache } = tools
+  const { namenodeId: id } = target.ref
+  const web = { access: tools.web, url: target.web }
+  const [state, health, lastTxid, safeMode, software, isLocked] = await Promise.all([
+    cache.orLast(
+      `state of ${id}`,
+      askState(tools, target),
+      last => last.kind !== 'answered' || isBusy({ status: last }),
+    ),
+    cache.orLastSilence(`health of ${id}`, toAnswer(askHealth(tools, target))),
+    cache.orLastSilence(`txid of ${id}`, toAnswer(askLastTxid(tools, target))),
+    cache.orLastSilence(`safe mode of ${id}`, askSafeMode(tools, target)),
+    cache.orLast(`software of ${id}`, fetchNameNodeSoftware(web)),
+    cache.orLast(`lock of ${id}`, isLockHeld(web), last => last !== false),
+  ])
+  const status: NameNodeFacts['status'] =
+    isLocked && state.kind === 'answered'
+      ? { ...state, value: { ...state.value, isBusy: true } }
+      : state
+  return { status, health, lastTxid, safeMode, software }
+}
+
+/** Asks by RPC if the web port refuses. After a timeout, the status does not wait a second time. */
+async function askSafeMode(
+  tools: NameNodeTools,
+  target: HaServiceTarget,
+): Promise<NameNodeFacts['safeMode']> {
+  const answer = await toAnswer(askInfo(tools, target, 'Safemode'))
+  if (answer.kind === 'answered') {
+    const web = { access: tools.web, url: target.web }
+    return { kind: 'answered', value: await revealBlocksFromFuture(web, answer.value) }
+  }
+  if (isLate(answer)) return answer
+  const value = await fetchSafeModeByRpc(tools.client, target.address, ANSWER_WITHIN_MS)
+  return value === undefined ? answer : { kind: 'answered', value }
+}
+
+/** Says whether automatic failover is off in a running NameNode. A repair counts at once. */
+export function askIsManual(
+  { web, cache }: NameNodeTools,
+  { ref, web: url }: HaServiceTarget,
+): Promise<boolean | undefined> {
+  const ask = () => fetchIsManual({ access: web, url }, ref)
+  const read = async () => (await cache.reuse('isManual', url, ask)) && ask()
+  return cache.orLast(`failover at ${url}`, read())
+}
+
+export function askStorage(
+  { web: access, cache }: NameNodeTools,
+  { web: url }: HaServiceTarget,
+): Promise<Pick<NameNodeFacts, 'failedDirectories' | 'upgradeSinceMs'>> {
+  const web = { access, url }
+  return cache.reuseOrLast('storage', url, async () => {
+    const [statuses = '', upgradeSinceMs] = await Promise.all([
+      fetchText(web, nameNodeAttribute('NameNodeInfo', 'NameDirStatuses')),
+      askRollingUpgrade(web, ANSWER_WITHIN_MS),
+    ])
+    const failed = /"failed":\{([^}]*)/.exec(statuses)?.[1] ?? ''
+    return { failedDirectories: failed.match(/[^"]+(?=":)/g) ?? [], upgradeSinceMs }
+  })
+}
+
+/** Returns when a rolling upgrade that is not finalized began. */
+export async function askRollingUpgrade(
+  web: WebEndpoint,
+  withinMs: number,
+): Promise<number | undefined> {
+  const query = nameNodeAttribute('NameNodeInfo', 'RollingUpgradeStatus')
+  const { bean } = await readBean(web, query, withinMs)
+  const { startTime, finalizeTime } = (bean?.[query.attribute] ?? {}) as Record<string, unknown>
+  return finalizeTime === 0 ? Number(startTime) : undefined
+}
+
+export function askPendingReportCount(
+  { web, cache }: NameNodeTools,
+  { web: url }: HaServiceTarget,
+): Promise<number | undefined> {
+  const asked = fetchPendingReportCount({ access: web, url })
+  return cache.orLast(`pending reports at ${url}`, asked, count => count === undefined)
+}
+
+export function askStartTime(
+  { web }: NameNodeTools,
+  { web: url }: HaServiceTarget,
+): Promise<number | undefined> {
+  const started = nameNodeAttribute('NameNodeInfo', 'NNStartedTimeInMillis')
+  return fetchNumber({ access: web, url }, started)
+}
+
+export function askMissingBlockCount(
+  { web, cache }: NameNodeTools,
+  { web: url }: HaServiceTarget,
+): Promise<number | undefined> {
+  const missing = nameNodeAttribute('NameNodeInfo', 'NumberOfMissingBlocks')
+  const asked = fetchNumber({ access: web, url }, missing)
+  return cache.orLast(`missing blocks at ${url}`, asked)
+}
+
+export function askCheckpoint(
+  { web, clock, cache }: NameNodeTools,
+  { conf, web: url }: HaServiceTarget,
+): Promise<Checkpoint | undefined> {
+  const periodMs = conf.read(COMMON_KEYS.checkpointPeriodMs)
+  const asked = fetchCheckpoint({ access: web, url }, periodMs, clock)
+  return cache.orLast(`checkpoint at ${url}`, asked)
+}
+
+const BLOCK_COUNT = nameNodeAttribute('FSNamesystemState', 'BlocksTotal')
+
+/** Queries the contact of each NameNode with the DataNodes. */
+export async function askDataNodes(
+  { web: access, cache }: Pick<NameNodeTools, 'web' | 'cache'>,
+  targets: readonly Pick<HaServiceTarget, 'conf' | 'web'>[],
+): Promise<readonly (DataNodeFacts | undefined)[]> {
+  const ask = ({ conf, web: url }: (typeof targets)[number], mustList: boolean) =>
+    cache.reuseOrLast('dataNodes', `${mustList ? 'list' : 'count'} at ${url}`, async () => {
+      const web = { access, url }
+      const contact = await fetchDataNodeContact(web, readStaleIntervalMs(conf), mustList)
+      if (contact?.liveCount !== 0) return contact
+      return { ...contact, blockCount: await fetchNumber(web, BLOCK_COUNT) }
+    })
+  const counted = await Promise.all(targets.map(target => ask(target, false)))
+  if (!counted.some(contact => contact?.heardCount === 0)) return counted
+  // If all DataNodes are down, another NameNode may go on counting them as fine for five minutes.
+  // A failover would not help then, so the others have to list their last heartbeats.
+  return Promise.all(
+    targets.map(async (target, at) =>
+      (counted[at]?.heardCount ?? 0) > 0 ? ask(target, true) : counted[at],
+    ),
+  )
+}
+
+export function askState(
+  { client: ipc, clock, web: access }: NameNodeTools,
+  target: HaServiceTarget,
+): Promise<NameNodeFacts['status']> {
+  const ports = { ...target, web: { access, url: target.web } }
+  return toAnswer(askServiceStatus({ ipc, clock }, ports, ANSWER_WITHIN_MS))
+}
+
+/** Waits until a busy NameNode answers a call and releases its lock. Returns false after `limitMs`. */
+export async function awaitAnswer(
+  { client, clock, web: access }: NameNodeTools,
+  { address, web: url }: HaServiceTarget,
+  limitMs: number,
+): Promise<boolean> {
+  const deadlineMs = clock.now() + limitMs
+  const limits = { ...CALL_LIMITS, rpcTimeoutMs: limitMs }
+  const asked = client.call(address, HAServiceProtocol.getServiceStatus, {}, limits)
+  if ((await toAnswer(asked)).kind !== 'answered') return false
+  while (await isLockHeld({ access, url })) if (clock.now() > deadlineMs) return false
+  return true
+}
+
+async function askHealth({ client }: NameNodeTools, target: HaServiceTarget): Promise<string> {
+  try {
+    await client.call(target.healthAddress, HAServiceProtocol.monitorHealth, {}, CALL_LIMITS)
+    return ''
+  } catch (error) {
+    const isAnswer = error instanceof RemoteException && error.className === UNHEALTHY
+    if (!isAnswer) throw error
+    return error.shortMessage
+  }
+}
+
+/** Returns the last txid that the NameNode has written or, as a standby, applied. */
+async function askLastTxid(tools: NameNodeTools, target: HaServiceTarget): Promise<number> {
+  const txid = parseTxid(await askInfo(tools, target, 'JournalTransactionInfo'))
+  if (txid === undefined) throw new NotInAnswer('it does not report its last txid')
+  return txid
+}
+
+/**
+ * Returns whether an active NameNode is saving its namespace, or undefined if the query fails.
+ * During a save, the edit log has no open segment (Hadoop 3.5 `FSImage.saveNamespace`).
+ */
+export async function askIsSaving(
+  tools: NameNodeTools,
+  target: HaServiceTarget,
+): Promise<boolean | undefined> {
+  const answer = await toAnswer(askInfo(tools, target, 'NameJournalStatus'))
+  if (answer.kind !== 'answered') return undefined
+  const streams = [...answer.value.matchAll(/"stream":"([^"]*)/g)].map(([, stream]) => stream)
+  const working = streams.filter(stream => stream !== 'Failed')
+  return working.length > 0 && working.every(stream => stream === 'not currently writing')
+}
+
+async function askInfo(
+  { web }: NameNodeTools,
+  target: HaServiceTarget,
+  attribute: string,
+): Promise<string> {
+  const bean = await askBean(
+    { access: web, url: target.web },
+    nameNodeAttribute('NameNodeInfo', attribute),
+  )
+  return String(bean[attribute] ?? '')
+}

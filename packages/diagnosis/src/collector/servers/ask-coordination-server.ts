@@ -1,0 +1,92 @@
+import { askWord, readSrvr } from '@baton/client'
+import { formatAddress, unreachable, type Address, type Runtime } from '@baton/runtime'
+import {
+  CLOSED,
+  REFUSED,
+  type CoordinationServerFacts,
+  type Silent,
+} from '../../core/facts/facts.ts'
+import { silent } from '../answer-of.ts'
+
+type ServerAnswer = CoordinationServerFacts['answer']
+type Srvr = ReturnType<typeof readSrvr>
+
+export const SRVR_FORBIDDEN: ServerAnswer = {
+  kind: 'withheld',
+  why: 'srvr is not in its 4lw.commands.whitelist',
+}
+
+const NO_ROUTE = /^E(?:HOST|NET|AI_)/
+const UNREACHED: Readonly<Record<string, Silent>> = {
+  ECONNREFUSED: REFUSED,
+  ECONNRESET: CLOSED,
+  EPIPE: CLOSED,
+  ETIMEDOUT: silent('no answer', 'late'),
+  ENOTFOUND: { ...silent('its host name does not resolve', 'unreachable'), isUnknownHost: true },
+}
+
+/** Queries a server with the four-letter word `srvr`, which all releases allow by default. */
+export async function askCoordinationServer(
+  runtime: Pick<Runtime, 'network' | 'clock'>,
+  address: Address,
+): Promise<CoordinationServerFacts> {
+  const word = await askWord(runtime, address, 'srvr')
+  const srvr = readSrvr(word.kind === 'text' ? word.text : '')
+  const { isDiskFull, isDiskHung, diskWaitMs, isBlank, isReceivingSnapshot, hasOtherTree } = srvr
+  return {
+    address: formatAddress(address),
+    answer: toServerAnswer(word, srvr),
+    software: srvr.software,
+    areTicketsOverdue: srvr.areTicketsOverdue,
+    isDiskFull,
+    isDiskHung,
+    diskWaitMs,
+    isBlank,
+    isReceivingSnapshot,
+    hasOtherTree,
+  }
+}
+
+/** Returns the list with which a server runs, if it answers the four-letter word `conf`. */
+export async function askRunningList(
+  runtime: Pick<Runtime, 'network' | 'clock'>,
+  address: Address,
+): Promise<string | undefined> {
+  const word = await askWord(runtime, address, 'conf')
+  // The version is the last line, so an answer that has it is complete.
+  return word.kind === 'text'
+    ? /^membership: *\n(.*^version=\w+)/ms.exec(word.text)?.[1]
+    : undefined
+}
+
+function toServerAnswer(answer: Awaited<ReturnType<typeof askWord>>, srvr: Srvr): ServerAnswer {
+  switch (answer.kind) {
+    case 'unreached':
+      if (answer.fault !== undefined) return silent(`the TLS connection failed: ${answer.fault}`)
+      return (
+        UNREACHED[answer.code] ??
+        silent(
+          `it cannot be reached (${answer.code})`,
+          NO_ROUTE.test(answer.code) ? 'unreachable' : 'other',
+        )
+      )
+    case 'silent':
+      return silent('no answer', 'late')
+    case 'closed':
+      return CLOSED
+    case 'text':
+      return answerIn(srvr)
+    default:
+      return unreachable(answer)
+  }
+}
+
+function answerIn(srvr: Srvr): ServerAnswer {
+  const { mode, zxid, isNotServing, isForbidden, software, hostTimeoutMs } = srvr
+  if (mode !== undefined && zxid !== undefined) {
+    const isBaton = software.implementation === 'baton'
+    return { kind: 'answered', value: { mode, zxid, isBaton, hostTimeoutMs } }
+  }
+  if (isNotServing) return { kind: 'answered', value: null }
+  return isForbidden ? SRVR_FORBIDDEN : { kind: 'withheld', why: 'it does not answer srvr' }
+}

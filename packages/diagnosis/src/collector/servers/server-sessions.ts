@@ -1,0 +1,159 @@
+/**
+ * Reads each coordination server's own list. ZooKeeper forbids `conf` by default, but every server
+ * shows a list in `/zookeeper/config`, which everybody may read. So each one gets a session.
+ */
+import { orAbsent, ZooKeeper } from '@baton/client'
+import { formatAddress, parseAddress, type Address, type Runtime } from '@baton/runtime'
+import { isWildcard } from '@baton/server/membership'
+import { zooKeeperAccess, type ZooKeeperAccess } from '@baton/zkfc'
+import type { MemberList } from '../../core/facts/member-list.ts'
+import { isApacheLeader } from '../../core/status/evidence/leader-list.ts'
+import {
+  configOf,
+  findVoter,
+  guessClientAddress,
+  isSameServer,
+  listServerLists,
+  votersIn,
+} from '../../core/status/evidence/server-lists.ts'
+import { portOf } from '../../core/facts/answers.ts'
+import { isServing } from '../../core/standing/server.ts'
+import { isStandalone } from '../../core/status/evidence/ensemble.ts'
+import { ANSWER_WITHIN_MS } from '../../core/facts/facts.ts'
+import type { Answer, CoordinationServerFacts, OwnConfig } from '../../core/facts/facts.ts'
+import { silent, toAnswer } from '../answer-of.ts'
+import { askRunningList } from './ask-coordination-server.ts'
+import { locate } from '../hosts/shared-hosts.ts'
+
+const CLOSE_WITHIN_MS = 500
+/** The server has just answered `srvr`, but a session and its login take longer on a busy host. */
+const READ_WITHIN_MS = 2 * ANSWER_WITHIN_MS
+const NO_SESSION = silent('it has accepted no session in time', 'late')
+
+/**
+ * Repeated polls keep the sessions, because opening one is a write. All nameservices of a command
+ * share them, because a server limits the connections of each host (`maxClientCnxns`).
+ */
+export class ServerSessions {
+  readonly #runtime: Runtime
+  readonly #sessions = new Map<string, ZooKeeper>()
+  #isClosed = false
+
+  constructor(runtime: Runtime) {
+    this.#runtime = runtime
+  }
+
+  /** `access` and `runtime` are used only if the server has no session yet. */
+  async ask(
+    address: string,
+    access?: ZooKeeperAccess,
+    runtime: Runtime = this.#runtime,
+  ): Promise<Answer<OwnConfig>> {
+    if (this.#isClosed) return NO_SESSION
+    const zookeeper = this.#sessions.get(address) ?? this.#open(address, access, runtime)
+    this.#sessions.set(address, zookeeper)
+    const answer = await toAnswer(readConfig(zookeeper))
+    if (answer.kind !== 'answered' && this.#sessions.get(address) === zookeeper)
+      await this.forget(address)
+    return answer.kind === 'silent' ? NO_SESSION : answer
+  }
+
+  #open(address: string, access: ZooKeeperAccess | undefined, runtime: Runtime): ZooKeeper {
+    return new ZooKeeper({
+      runtime,
+      ...(access && zooKeeperAccess(access)),
+      connectString: address,
+      renewSession: true,
+      closeTimeoutMs: CLOSE_WITHIN_MS,
+    })
+  }
+
+  /** Returns the session in which a server has last answered `ask`. */
+  at(address: string): ZooKeeper | undefined {
+    return this.#sessions.get(address)
+  }
+
+  /** Ends the attempts to reach a server. */
+  async forget(address: string): Promise<void> {
+    const zookeeper = this.#sessions.get(address)
+    this.#sessions.delete(address)
+    await zookeeper?.close()
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true
+    await Promise.all([...this.#sessions.keys()].map(address => this.forget(address)))
+  }
+}
+
+async function readConfig(zookeeper: ZooKeeper): Promise<OwnConfig> {
+  const found = await orAbsent(zookeeper.getConfig({ timeoutMs: READ_WITHIN_MS }))
+  return { sid: serverIdOf(zookeeper), config: String(found?.data ?? '') }
+}
+
+/** Returns the lowest byte of the server's id, with which each of its session ids begins. */
+export function serverIdOf({ session }: ZooKeeper): number {
+  return Number(BigInt.asUintN(64, session?.id ?? 0n) >> 56n)
+}
+
+/** Replaces the list in the znode of Apache's leader, which may be outdated, if it answers `conf`. */
+export async function confirmList(
+  runtime: Pick<Runtime, 'network' | 'clock'>,
+  server: CoordinationServerFacts,
+  own: Answer<OwnConfig>,
+): Promise<Answer<OwnConfig>> {
+  if (own.kind !== 'answered' || own.value.config === '' || !isApacheLeader(server)) return own
+  const config = await askRunningList(runtime, parseAddress(server.address))
+  return config ? { ...own, value: { ...own.value, config, isConfirmed: true } } : own
+}
+
+export function mayHaveList(server: CoordinationServerFacts): boolean {
+  return server.answer.kind === 'withheld' || (isServing(server) && !isStandalone(server))
+}
+
+export interface ServerLists {
+  readonly lists: readonly MemberList[]
+  /** The running voters that were not among the asked servers. */
+  readonly further: readonly CoordinationServerFacts[]
+}
+
+/** Compares the lists of the servers, and asks the voters that only those lists name. */
+export async function collectServerLists(
+  runtime: Runtime,
+  asked: readonly CoordinationServerFacts[],
+  assumed: string,
+  ask: (address: Address) => Promise<CoordinationServerFacts>,
+): Promise<ServerLists> {
+  const port = portOf(asked[0]?.address ?? '')
+  const survey = async (servers: readonly CoordinationServerFacts[]) => {
+    const voters = [...new Set([assumed, ...servers.map(configOf)])].flatMap(config =>
+      votersIn(config),
+    )
+    const inLines = voters.flatMap(one => [one.quorumAddress, guessClientAddress(one, port)])
+    const addresses = [...servers.map(({ address }) => address), ...inLines.map(formatAddress)]
+    return { voters, places: await locate({ runtime, localAddresses: [] }, addresses) }
+  }
+  const { voters, places } = await survey(asked)
+  // One name may stand for all servers, in the DNS or at a load balancer.
+  const named = asked.length === 1 && voters.length > 1 ? [] : asked
+  const missing = voters
+    .filter(voter => findVoter(voter, named, places) === undefined)
+    .map(voter => guessClientAddress(voter, port))
+    .filter(
+      guess =>
+        !isWildcard(guess.host) && !asked.some(({ address }) => address === formatAddress(guess)),
+    )
+  const distinct = new Map(missing.map(one => [formatAddress(one), one]))
+  // Silence at a guessed address proves nothing.
+  const found = (await Promise.all([...distinct.values()].map(ask))).filter(one => configOf(one))
+  const further = found
+    .filter(server => !named.some(one => isSameServer(one, server)))
+    .map(server => ({ ...server, isUnlisted: true }))
+  const withAliases = named.map(server => ({
+    ...server,
+    aliases: found.filter(one => isSameServer(one, server)).map(({ address }) => address),
+  }))
+  const all = named.length === 0 ? [...further, ...asked] : [...withAliases, ...further]
+  const known = further.length === 0 ? places : (await survey(all)).places
+  return { further, lists: listServerLists(all, assumed, known) }
+}

@@ -1,0 +1,82 @@
+/** Decides whether a coordination server counts for a quorum. The servers' lists say which of them vote. */
+import { valueOf, whyNot } from '../facts/answers.ts'
+import type { CoordinationServerFacts } from '../facts/facts.ts'
+import type { Member } from './standing.ts'
+
+export type ServerFault =
+  | 'silent'
+  | 'withheld'
+  | 'diskHung'
+  | 'diskFull'
+  | 'receivesSnapshot'
+  | 'noLeader'
+
+/** What a server has answered. The JSON of a status has the same fields. */
+interface ServerState extends Pick<
+  CoordinationServerFacts,
+  'isDiskHung' | 'isDiskFull' | 'isReceivingSnapshot'
+> {
+  readonly mode: string | null
+}
+
+/** Returns why a server does not count, or undefined if it does. */
+export function findServerFault(server: CoordinationServerFacts): ServerFault | undefined {
+  const { answer } = server
+  if (answer.kind !== 'answered') return answer.kind
+  return findFaultIn({ ...server, mode: answer.value?.mode ?? null })
+}
+
+export function findFaultIn(state: ServerState): ServerFault | undefined {
+  if (state.isDiskHung) return 'diskHung'
+  if (state.isDiskFull) return 'diskFull'
+  if (state.isReceivingSnapshot) return 'receivesSnapshot'
+  return state.mode === null || state.mode === 'read-only' ? 'noLeader' : undefined
+}
+
+export function isServing(server: CoordinationServerFacts): boolean {
+  return findServerFault(server) === undefined
+}
+
+/** True unless the server is seen not to count. A denial is a fact about the caller. */
+export function mayServe(server: CoordinationServerFacts): boolean {
+  return server.answer.kind === 'withheld' || isServing(server)
+}
+
+/** True if a coordination server cannot store writes, although it may answer. */
+export function hasDiskFault({ isDiskFull, isDiskHung }: CoordinationServerFacts): boolean {
+  return isDiskFull === true || isDiskHung === true
+}
+
+export function viewServers(
+  servers: readonly CoordinationServerFacts[],
+  isHere: (server: CoordinationServerFacts) => boolean,
+  isSplit = false,
+): readonly Member[] {
+  const voters = servers.filter(({ answer }) => valueOf(answer)?.mode !== 'observer')
+  return servers.map((server): Member => {
+    const { address, software, answer, isUnlisted } = server
+    const isRefusing = answer.kind === 'withheld'
+    const fault =
+      describeFault(server, voters.length) ?? (isSplit && 'may belong to another ensemble')
+    return {
+      address,
+      isHere: isHere(server),
+      isBaton: isRefusing ? undefined : software?.implementation === 'baton',
+      isVoter: voters.includes(server),
+      isLeader: valueOf(answer)?.mode === 'leader',
+      isRefusing,
+      ...(isUnlisted && { isUnlisted }),
+      ...(fault && { fault }),
+    }
+  })
+}
+
+function describeFault(server: CoordinationServerFacts, voterCount: number): string | undefined {
+  const { answer } = server
+  const fault = findServerFault(server)
+  if (fault === 'withheld') return `does not tell this caller its state (${whyNot(answer)})`
+  if (fault === 'silent') return `does not report its state (${whyNot(answer)})`
+  if (hasDiskFault(server)) return 'cannot write to its disk'
+  const isApart = valueOf(answer)?.mode === 'standalone' && voterCount !== 1
+  return fault === undefined && !isApart ? undefined : 'is not in a quorum'
+}
