@@ -1,5 +1,5 @@
 /** A healthy cluster of three hosts, of which the fake host is the first and has the standby. */
-import type { ClusterView, Member } from '@baton/diagnosis/spare'
+import type { ClusterStanding, MemberStanding } from '@baton/diagnosis/spare'
 import { recognize } from '@baton/host/daemons/daemons'
 import { carryOut } from '../src/adopt/carry-out.ts'
 import type { Cluster, Identity, Lock, Trial } from '../src/adopt/cluster.ts'
@@ -24,7 +24,7 @@ export class FakeCluster implements Cluster {
   tried: Partial<Trial> = {}
   locked: Lock | { failure: string } = { znodes: [] }
   /** The servers in `ha.zookeeper.quorum`, if they are not the ensemble of this host. */
-  quorum: readonly Member[] | undefined
+  quorum: readonly MemberStanding[] | undefined
   isInterrupted = false
   #txid = 0
 
@@ -79,7 +79,7 @@ export class FakeCluster implements Cluster {
     )
   }
 
-  async view({ part }: Identity): Promise<ClusterView> {
+  async view({ part }: Identity): Promise<ClusterStanding> {
     const fault = (kind: string) =>
       this.daemons().some(one => one.startsWith(kind)) ? {} : { fault: 'is down' }
     const members = (name: string, kind: string) =>

@@ -3,7 +3,7 @@ import { haveSameNameNodes } from '@baton/diagnosis/check'
 import { getNameServiceIds, NamenodeProtocol, type Configuration } from '@baton/hadoop'
 import { messageOf, parseAddress } from '@baton/runtime'
 import { readZooCfg, type ServerConfig } from '@baton/server'
-import type { ClusterView } from '@baton/diagnosis/spare'
+import type { ClusterStanding } from '@baton/diagnosis/spare'
 import { findOwnNameNodes } from '@baton/host/daemons/local-daemons'
 import type { Login } from '../shared/cluster/command-login.ts'
 import { ipcClients } from '../shared/cluster/ipc-clients.ts'
@@ -18,7 +18,11 @@ export function readServerConfig(io: CliIo, file: string): Promise<ServerConfig>
     .then(({ disk, exec }) => readZooCfg(disk, file, { environment: io.env, exec }))
 }
 
-export async function viewHdfs(io: CliIo, conf: Configuration, login: Login): Promise<ClusterView> {
+export async function viewHdfs(
+  io: CliIo,
+  conf: Configuration,
+  login: Login,
+): Promise<ClusterStanding> {
   const { nameservices, otherJournals } = await queryStanding(io, {
     conf,
     login,

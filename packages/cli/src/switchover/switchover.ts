@@ -88,7 +88,7 @@ function parseStartTime({ at, dryRun }: Options, nowMs: number): number | undefi
   throw new UsageError(`--at is "${at}": that time is in the past (times are in UTC)`)
 }
 
-interface Plan extends Preflight {
+interface SwitchoverPlan extends Preflight {
   readonly expected: ExpectedOutage | undefined
   readonly activationMs: number | undefined
   readonly busyOutage: BusyOutage | undefined
@@ -202,7 +202,7 @@ class Switchover {
 
   async #move(
     { status, plan: found, events }: PreflightResult,
-    catchUp?: Plan['catchUp'],
+    catchUp?: SwitchoverPlan['catchUp'],
   ): Promise<number> {
     const { io, conf, nameservice } = this.#tools
     const { to, json, dryRun } = this.#options
@@ -248,7 +248,7 @@ class Switchover {
     return renderPreflight(nameservice, plan, page, isBrief)
   }
 
-  #show(plan: Plan): void {
+  #show(plan: SwitchoverPlan): void {
     const { io } = this.#tools
     const { from, isReady, expected, activationMs, busyOutage, catchUp } = plan
     const outage = busyOutage ? busyOutageText(busyOutage) : outageText(expected, activationMs)
@@ -261,7 +261,7 @@ class Switchover {
   }
 
   /** Performs the switchover. Returns undefined if it was interrupted. */
-  async #act({ from, to, needsFencing, endsPause }: Plan): Promise<Outcome | undefined> {
+  async #act({ from, to, needsFencing, endsPause }: SwitchoverPlan): Promise<Outcome | undefined> {
     const { io, runtime, conf, nameservice, client, watch } = this.#tools
     const old = { id: from.id, startedAtMs: await watch.askStartTime(from.id), needsFencing }
     const interrupt = new AbortController()
@@ -302,7 +302,7 @@ class Switchover {
     }
   }
 
-  #formatOutcome({ from, to }: Plan, outcome: Outcome): string {
+  #formatOutcome({ from, to }: SwitchoverPlan, outcome: Outcome): string {
     const { isDone, error, withoutActiveMs, status } = outcome
     if (!isDone) {
       return linesText([
@@ -336,7 +336,7 @@ function describeFate(id: string, { fencing, signOfFencing, silence }: Outcome):
 const WAIT_STEP_MS = 10_000
 const CLOCKS_MS = 60_000
 
-function toJson(nameservice: string, plan: Plan): object {
+function toJson(nameservice: string, plan: SwitchoverPlan): object {
   const { from, to, checks, findings, isReady, expected } = plan
   return {
     nameservice,

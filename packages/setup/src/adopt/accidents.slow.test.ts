@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest'
 import { RECORD_DIRECTORY } from '@baton/host/daemons/adoption-records'
 import { FakeCluster, siteUnitOf } from '../../test/fake-cluster.ts'
 import { PARTS, type Part } from './parts.ts'
-import type { Plan } from './plan.ts'
+import type { AdoptionPlan } from './plan.ts'
 import { recordPath } from './records.ts'
 import type { Request } from './survey.ts'
 
@@ -46,7 +46,7 @@ function stateOf(cluster: FakeCluster, isMeant = (_path: string) => true): strin
 }
 
 /** Lists the files that a plan names, its records, what enables or holds its units, and their parents. */
-function pathsOf({ steps }: Plan): Set<string> {
+function pathsOf({ steps }: AdoptionPlan): Set<string> {
   const paths = steps.flatMap(({ adoption: { part, unit, files, obsolete = [] } }) => [
     ...files.map(({ path }) => path),
     ...obsolete,

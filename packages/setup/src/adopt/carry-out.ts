@@ -16,7 +16,13 @@ import { WITHOUT_DEPENDENTS } from '../operations/unit-writing.ts'
 import { moveOldLogs } from './old-logs.ts'
 import { coupledUnitOf, oldUnitsOf } from './old-names.ts'
 import { NOUNS } from './parts.ts'
-import { adviseStartByHand, planAdoption, restartsByItself, type Plan, type Step } from './plan.ts'
+import {
+  adviseStartByHand,
+  planAdoption,
+  restartsByItself,
+  type AdoptionPlan,
+  type Step,
+} from './plan.ts'
 import { mayBeNeeded, reasonsNotToStop } from './quorum.ts'
 import { keepsUnit, serverPidFileOf, writeRecord, type Adoption } from './records.ts'
 import { isRetired, readDisabled } from './retirement.ts'
@@ -54,14 +60,14 @@ pgrep -f "$2" && exit; systemctl daemon-reload
 
 const ACTIONS = { adopt, undo, update, renew }
 
-export async function carryOut(run: Run, plan: Plan): Promise<void> {
+export async function carryOut(run: Run, plan: AdoptionPlan): Promise<void> {
   for (const step of plan.steps) {
     if (run.isInterrupted()) throw new Interruption()
     await ACTIONS[step.action](run, plan, step)
   }
 }
 
-async function adopt(run: Run, plan: Plan, step: Step): Promise<void> {
+async function adopt(run: Run, plan: AdoptionPlan, step: Step): Promise<void> {
   const { host, say } = run
   const { adoption, stops: old } = step
   const { part, unit } = adoption
@@ -118,7 +124,7 @@ async function reportLosses(
 }
 
 /** Writes the current files of an adoption. No daemon stops, so the cluster is not asked. */
-async function update(run: Run, _: Plan, { adoption }: Step): Promise<void> {
+async function update(run: Run, _: AdoptionPlan, { adoption }: Step): Promise<void> {
   const { host, say } = run
   const { part } = adoption
   await writeRecord(host, { ...adoption, isUpdating: true })
@@ -136,7 +142,7 @@ async function update(run: Run, _: Plan, { adoption }: Step): Promise<void> {
 }
 
 /** Only a NameNode that runs in the site's unit shows whether that unit can restart it. */
-async function renew(run: Run, plan: Plan, step: Step): Promise<void> {
+async function renew(run: Run, plan: AdoptionPlan, step: Step): Promise<void> {
   await undo(run, plan, step)
   const { accepted } = run
   const request: Request = {
@@ -209,7 +215,7 @@ async function startOutsideUnit(
 }
 
 /** systemd restarts a failing daemon again and again, so the process in the plan proves nothing. */
-async function undo(run: Run, plan: Plan, { adoption, staysOff }: Step): Promise<void> {
+async function undo(run: Run, plan: AdoptionPlan, { adoption, staysOff }: Step): Promise<void> {
   const { host, say } = run
   const noun = NOUNS[adoption.part]
   if (staysOff && !keepsUnit(adoption)) await releaseRetired(host, adoption)

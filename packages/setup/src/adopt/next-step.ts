@@ -1,6 +1,6 @@
 /** Names the cluster's next step of an adoption or of the way back. */
 import { batonCmd, cmd, shellWord } from '@baton/runtime'
-import type { ClusterView, Member, Nameservice } from '@baton/diagnosis/spare'
+import type { ClusterStanding, MemberStanding, NameserviceStanding } from '@baton/diagnosis/spare'
 import type { Daemon } from '@baton/host/daemons/daemons'
 import { BY_HAND, sectionForSeveral } from './by-hand.ts'
 import { listServers } from './cluster.ts'
@@ -14,16 +14,21 @@ export interface Progress {
   readonly refused: readonly Part[]
 }
 
-type DaemonLocation = Pick<Member, 'address' | 'isHere' | 'isBaton'> & { readonly part: Part }
+type DaemonLocation = Pick<MemberStanding, 'address' | 'isHere' | 'isBaton'> & {
+  readonly part: Part
+}
 
-const hostOf = ({ address }: Pick<Member, 'address'>): string => address.replace(/:\d+$/, '')
+const hostOf = ({ address }: Pick<MemberStanding, 'address'>): string =>
+  address.replace(/:\d+$/, '')
 
-function otherHostsOf(daemons: readonly Pick<Member, 'address' | 'isHere'>[]): readonly string[] {
+function otherHostsOf(
+  daemons: readonly Pick<MemberStanding, 'address' | 'isHere'>[],
+): readonly string[] {
   return [...new Set(daemons.filter(({ isHere }) => !isHere).map(hostOf))]
 }
 
 /** Lists the cluster's controllers, JournalNodes and coordination servers. */
-function partsOf(view: ClusterView): readonly DaemonLocation[] {
+function partsOf(view: ClusterStanding): readonly DaemonLocation[] {
   const controllers = view.nameservices
     .flatMap(nameservice => nameservice.nameNodes)
     .flatMap(({ address, isHere, controller }): DaemonLocation | readonly [] =>
@@ -38,7 +43,7 @@ function partsOf(view: ClusterView): readonly DaemonLocation[] {
 }
 
 /** A daemon that hides its software counts neither as done nor as left. */
-export function nextStep(view: ClusterView, asker: Daemon, progress: Progress): string {
+export function nextStep(view: ClusterStanding, asker: Daemon, progress: Progress): string {
   const step = findHostStep(view, asker, progress)
   if (step !== undefined) return step
   const unknown = otherHostsOf(partsOf(view).filter(({ isBaton }) => isBaton === undefined))
@@ -64,7 +69,11 @@ function describeSeveral(host: string, part: Part): string {
 }
 
 /** The hosts without an active NameNode come first, and this host before the others. */
-function findHostStep(view: ClusterView, asker: Daemon, progress: Progress): string | undefined {
+function findHostStep(
+  view: ClusterStanding,
+  asker: Daemon,
+  progress: Progress,
+): string | undefined {
   const { isUndo, undone, refused } = progress
   const left = listRemainingDaemons(view, isUndo)
   const leftHere = left.filter(({ isHere }) => isHere).map(({ part }) => part)
@@ -85,7 +94,7 @@ function findHostStep(view: ClusterView, asker: Daemon, progress: Progress): str
   const command = runAdopt('all', isUndo)
   if (isWorkHere && activeHere.length === 0) return `On this host, ${command}`
 
-  const activeOn = (host: string): readonly Nameservice[] =>
+  const activeOn = (host: string): readonly NameserviceStanding[] =>
     view.nameservices.filter(nameservice =>
       listActive(nameservice).some(one => hostOf(one) === host),
     )
@@ -110,7 +119,7 @@ function findHostStep(view: ClusterView, asker: Daemon, progress: Progress): str
 }
 
 function listRemainingDaemons(
-  view: ClusterView,
+  view: ClusterStanding,
   isUndo: boolean,
 ): readonly Omit<DaemonLocation, 'isBaton'>[] {
   const unsupervised = view.nameservices
@@ -120,13 +129,13 @@ function listRemainingDaemons(
   return [...unsupervised, ...partsOf(view).filter(({ isBaton }) => isBaton === isUndo)]
 }
 
-function listActive({ nameNodes }: Nameservice): Nameservice['nameNodes'] {
+function listActive({ nameNodes }: NameserviceStanding): NameserviceStanding['nameNodes'] {
   return nameNodes.filter(({ state }) => state === 'active')
 }
 
 /** Returns a part of which another host has several daemons. */
-function findSeveral(view: ClusterView, host: string): Part | undefined {
-  const hasSeveral = (daemons: readonly Pick<Member, 'address'>[]): boolean =>
+function findSeveral(view: ClusterStanding, host: string): Part | undefined {
+  const hasSeveral = (daemons: readonly Pick<MemberStanding, 'address'>[]): boolean =>
     new Set(daemons.filter(one => hostOf(one) === host).map(({ address }) => address)).size > 1
   if (hasSeveral(view.nameservices.flatMap(nameservice => nameservice.nameNodes))) return 'namenode'
   return (['journalnode', 'server'] as const).find(part =>
@@ -134,14 +143,14 @@ function findSeveral(view: ClusterView, host: string): Part | undefined {
   )
 }
 
-function switchoverCommand({ name }: Nameservice, { user, conf }: Daemon): string {
+function switchoverCommand({ name }: NameserviceStanding, { user, conf }: Daemon): string {
   const selection = name === '' ? '' : ` -ns ${shellWord(name)}`
   return cmd`sudo -u ${shellWord(user)} baton --conf ${shellWord(conf)} switchover${selection}`
 }
 
 const START_AGENT = `So that applications leave a lost NameNode host at once, run ${cmd`sudo systemctl enable --now baton-client-agent`} on their hosts, or on the Routers' hosts if they use Routers: see deploy/clients.md.`
 
-function describeEnd(view: ClusterView, { isUndo }: Progress): string {
+function describeEnd(view: ClusterStanding, { isUndo }: Progress): string {
   const seesHdfs = view.nameservices.some(({ nameNodes }) => nameNodes.length > 0)
   const parts = 'controllers, JournalNodes and coordination servers'
   if (!isUndo) {

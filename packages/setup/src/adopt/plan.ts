@@ -14,7 +14,7 @@ import type { Proposal } from './proposal.ts'
 import { assumptionsOf, hasSeveralNameNodes, reasonsNotToStop } from './quorum.ts'
 import { keepsUnit, recordPath, serverPidFileOf, type Adoption } from './records.ts'
 import { describeStopped, isRetired } from './retirement.ts'
-import { isAdopted, type PartFacts, type Request, type Survey } from './survey.ts'
+import { isAdopted, type PartFacts, type Request, type HostSurvey } from './survey.ts'
 import { formatEachWarning, formatJoinedWarnings, type Warning } from './warnings.ts'
 
 export interface Step {
@@ -30,7 +30,7 @@ export interface Step {
   readonly text: string
 }
 
-export interface Plan {
+export interface AdoptionPlan {
   readonly isUndo: boolean
   readonly steps: readonly Step[]
   readonly refusals: readonly Refusal[]
@@ -47,7 +47,7 @@ type Entry = Step | Refusal | Warning
 /** ZooKeeper and HDFS itself create these znodes. */
 const OWN_ZNODES = ['zookeeper', 'hadoop-ha', 'baton-adopt']
 
-export function planAdoption(survey: Survey, request: Request): Plan {
+export function planAdoption(survey: HostSurvey, request: Request): AdoptionPlan {
   const { isUndo, accepted } = request
   const order = (isUndo ? PARTS.toReversed() : PARTS).filter(part => request.parts.includes(part))
   const entries = order.flatMap(part => planPart(survey.parts[part], request))
@@ -349,7 +349,7 @@ function planUndo(facts: PartFacts, adoption: Adoption): readonly Entry[] {
 
 /** Baton's controller may kill its NameNode, so something must restart that. */
 function requireRestart(
-  { parts }: Survey,
+  { parts }: HostSurvey,
   steps: readonly Step[],
   isUndo: boolean,
 ): readonly Refusal[] {
@@ -378,7 +378,11 @@ export function restartsByItself({ starter }: Daemon): boolean {
   return starter.unit.mainPid !== 0 && restartsAfterFailure(starter.unit.restart)
 }
 
-function requireLock({ lock }: Survey, steps: readonly Step[], isUndo: boolean): readonly Entry[] {
+function requireLock(
+  { lock }: HostSurvey,
+  steps: readonly Step[],
+  isUndo: boolean,
+): readonly Entry[] {
   if (lock === undefined || !steps.some(({ stops }) => stops)) return []
   if ('failure' in lock) {
     const text = `It is unknown whether another host is adopting, because the lock in ZooKeeper is not available: ${lock.failure}`

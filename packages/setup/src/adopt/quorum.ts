@@ -1,6 +1,11 @@
 /** Asks whether the cluster can do without a daemon for a moment, and decides when it is ready again. */
 import { findObstacles, listAssumptions } from '@baton/diagnosis/spare'
-import type { ClusterView, Member, NameNodeView, Nameservice } from '@baton/diagnosis/spare'
+import type {
+  ClusterStanding,
+  MemberStanding,
+  NameNodeStanding,
+  NameserviceStanding,
+} from '@baton/diagnosis/spare'
 import { commandCompleter, Configuration } from '@baton/hadoop'
 import { batonCmd } from '@baton/runtime'
 import type { Failed } from './cluster.ts'
@@ -12,7 +17,7 @@ const EMPTY_CONFIGURATION = Configuration.fromEntries([])
 /** Returns the reasons against stopping this host's daemon now. */
 export function reasonsNotToStop(
   part: Part,
-  view: ClusterView | Failed,
+  view: ClusterStanding | Failed,
   isUndo: boolean,
 ): readonly Refusal[] {
   const noun = NOUNS[part]
@@ -36,7 +41,7 @@ export function reasonsNotToStop(
 /** Returns the sentences that name what was assumed, if there is no reason against the stop. */
 export function assumptionsOf(
   part: Part,
-  view: ClusterView | Failed,
+  view: ClusterStanding | Failed,
   isUndo: boolean,
 ): readonly string[] {
   if ('failure' in view || reasonsNotToStop(part, view, isUndo).length > 0) return []
@@ -49,7 +54,7 @@ export function assumptionsOf(
 }
 
 /** True if the site files give this host a NameNode of more than one nameservice. */
-export function hasSeveralNameNodes(view: ClusterView | Failed | undefined): boolean {
+export function hasSeveralNameNodes(view: ClusterStanding | Failed | undefined): boolean {
   return (
     view !== undefined && 'nameservices' in view && ownNameservices('namenode', view).length > 1
   )
@@ -68,13 +73,13 @@ function purposeOf(part: Part, isUndo: boolean): 'restart' | 'rescue' {
  * True unless the view shows that the cluster can do without this host's daemon. It cannot do without
  * the active NameNode, its controller, or a member that counts and completes a majority.
  */
-export function mayBeNeeded(part: Part, view: ClusterView | Failed): boolean {
+export function mayBeNeeded(part: Part, view: ClusterStanding | Failed): boolean {
   if ('failure' in view) return true
   const own = ownNameservices(part, view)
   if (own.length === 0) return true
   if (part === 'journalnode' || part === 'server') {
     // Hadoop caches its metrics, so a JournalNode that seems to be joining may count already.
-    const mayCount = (members: readonly Member[] = []): boolean => {
+    const mayCount = (members: readonly MemberStanding[] = []): boolean => {
       const { fault, isRefusing = false, isJoining = false } = findOnThisHost(members) ?? {}
       return fault === undefined || isRefusing || isJoining
     }
@@ -90,7 +95,10 @@ export function mayBeNeeded(part: Part, view: ClusterView | Failed): boolean {
 }
 
 /** Returns the nameservices in which this host has such a daemon. */
-function ownNameservices(part: Part, { nameservices }: ClusterView): readonly Nameservice[] {
+function ownNameservices(
+  part: Part,
+  { nameservices }: ClusterStanding,
+): readonly NameserviceStanding[] {
   return nameservices.filter(one => {
     const daemons = part === 'journalnode' || part === 'server' ? one[part] : one.nameNodes
     return daemons?.some(({ isHere }) => isHere)
@@ -99,7 +107,7 @@ function ownNameservices(part: Part, { nameservices }: ClusterView): readonly Na
 
 function findRefusals(
   part: Part,
-  view: ClusterView,
+  view: ClusterStanding,
   purpose: 'restart' | 'rescue',
 ): readonly Refusal[] {
   const cluster = { ...view, nameservices: ownNameservices(part, view) }
@@ -116,7 +124,7 @@ function findRefusals(
 /** Only a JournalNode that has taken an edit since its start is in the open segment. */
 interface Edits {
   /** An earlier view of the same process. */
-  readonly first: ClusterView | undefined
+  readonly first: ClusterStanding | undefined
   /** How many open segments the process has written to. That decides if it does not tell its txid. */
   readonly segmentCount: number
 }
@@ -124,7 +132,7 @@ interface Edits {
 /** Says why this host's new daemon is not ready yet, or returns undefined. */
 export function whyNotReady(
   part: Part,
-  view: ClusterView | Failed,
+  view: ClusterStanding | Failed,
   { first, segmentCount }: Edits,
 ): string | undefined {
   if ('failure' in view) return view.failure
@@ -146,7 +154,7 @@ export function whyNotReady(
 }
 
 /** True if this host's JournalNode has reported its last txid for all its journals, or refuses to. */
-export function hasAnswered(view: ClusterView | Failed): view is ClusterView {
+export function hasAnswered(view: ClusterStanding | Failed): view is ClusterStanding {
   if ('failure' in view) return false
   return ownNameservices('journalnode', view).every(
     ({ journalnode }) =>
@@ -155,6 +163,8 @@ export function hasAnswered(view: ClusterView | Failed): view is ClusterView {
   )
 }
 
-function findOnThisHost<T extends Member | NameNodeView>(all: readonly T[] = []): T | undefined {
+function findOnThisHost<T extends MemberStanding | NameNodeStanding>(
+  all: readonly T[] = [],
+): T | undefined {
   return all.find(({ isHere }) => isHere)
 }

@@ -1,6 +1,6 @@
 /** Collects what a plan needs to know. Nothing here changes the host. */
 import { dirname } from 'node:path'
-import type { ClusterView } from '@baton/diagnosis/spare'
+import type { ClusterStanding } from '@baton/diagnosis/spare'
 import { findDaemons, type Daemon } from '@baton/host/daemons/daemons'
 import type { Obstacle } from '@baton/host/access/obstacle'
 import { sideEffectsOf } from '@baton/host/daemons/side-effects'
@@ -54,10 +54,10 @@ export interface PartFacts {
   /** What the operations on a host would refuse in an undo or an update. */
   readonly obstacles?: readonly Obstacle[]
   readonly trial?: Trial | Failed
-  readonly view?: ClusterView | Failed
+  readonly view?: ClusterStanding | Failed
 }
 
-export interface Survey {
+export interface HostSurvey {
   readonly parts: Readonly<Record<Part, PartFacts>>
   /** Absent if no daemon would stop. */
   readonly lock?: Lock | Failed
@@ -75,7 +75,7 @@ export function isAdopted(
   return kind === 'namenode' && starter.unit.name === record?.unit && isNew
 }
 
-export async function surveyHost(around: Surroundings, request: Request): Promise<Survey> {
+export async function surveyHost(around: Surroundings, request: Request): Promise<HostSurvey> {
   const { host, cluster } = around
   if (!(await hasSystemd(host))) {
     throw new CommandFailure(
@@ -164,7 +164,7 @@ async function readSettledView(
   { host, cluster }: Pick<Surroundings, 'host' | 'cluster'>,
   part: Part,
   asker: Identity,
-): Promise<ClusterView | Failed> {
+): Promise<ClusterStanding | Failed> {
   const untilMs = host.now() + CATCH_UP_MS
   for (;;) {
     const isLast = host.now() >= untilMs
@@ -174,7 +174,7 @@ async function readSettledView(
   }
 }
 
-function lacksJoiningMember(view: ClusterView | Failed): boolean {
+function lacksJoiningMember(view: ClusterStanding | Failed): boolean {
   if ('failure' in view) return false
   const members = [
     ...view.nameservices.flatMap(one => one.journalnode ?? []),

@@ -1,5 +1,5 @@
 /** The two waits of a step: until the cluster can do without a daemon, and until a daemon is ready. */
-import type { ClusterView } from '@baton/diagnosis/spare'
+import type { ClusterStanding } from '@baton/diagnosis/spare'
 import { openFilesOf, processesOf } from '@baton/host/daemons/daemons'
 import type { HostProcess } from '@baton/host/access/host-reader'
 import { unitOf } from '@baton/host/units/systemd'
@@ -7,7 +7,7 @@ import { CommandFailure } from '@baton/runtime/command-errors'
 import type { Host } from '../operations/host.ts'
 import type { Surroundings } from './cluster.ts'
 import { NOUNS, type Refusal, type Risk } from './parts.ts'
-import { refusalForHeldLock, type Plan } from './plan.ts'
+import { refusalForHeldLock, type AdoptionPlan } from './plan.ts'
 import { hasAnswered, reasonsNotToStop, whyNotReady } from './quorum.ts'
 import type { Adoption } from './records.ts'
 import { identityForQueries } from './survey.ts'
@@ -40,7 +40,7 @@ export class Interruption extends CommandFailure {
 /** The plan may be minutes old, so the cluster and the lock are checked again before each stop. */
 export async function awaitSafeToStop(
   run: Run,
-  plan: Plan,
+  plan: AdoptionPlan,
   { part, identity }: Adoption,
 ): Promise<void> {
   const { host, cluster } = run
@@ -90,7 +90,7 @@ export async function awaitReady(
   const restarts = unit === undefined ? 0 : (await unitOf(host, unit)).restarts
   let [saidMs, rollAtMs, rollCount] = [-Infinity, 0, 0]
   let pid: number | undefined
-  let first: ClusterView | undefined
+  let first: ClusterStanding | undefined
   for (;;) {
     const view = await cluster.view(asker)
     const [running] = await processesOf(host, part)

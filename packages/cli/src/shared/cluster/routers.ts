@@ -13,7 +13,7 @@ import { ipcClients } from './ipc-clients.ts'
 const LIMITS = { rpcTimeoutMs: 2_000, connectTimeoutMs: 2_000 }
 
 /** A server that the files list in a nameservice. */
-interface Member {
+interface NameserviceServer {
   readonly id: string
   readonly address: string
   /** Absent unless the server has answered. */
@@ -28,7 +28,7 @@ interface Member {
 export interface Identified {
   readonly nameservice: string
   readonly kind: 'routers' | 'nameNodes' | 'unknown'
-  readonly members: readonly Member[]
+  readonly members: readonly NameserviceServer[]
 }
 
 interface Options {
@@ -212,7 +212,7 @@ async function identify(
     const address = clientRpcAddress(conf, { nameserviceId: nameservice, namenodeId: id })
     return address === undefined ? [] : [{ id: id || nameservice, address }]
   })
-  const asked = listed.map(async ({ id, address }): Promise<Member> => {
+  const asked = listed.map(async ({ id, address }): Promise<NameserviceServer> => {
     const answer = client && (await ask(client, address))
     return { id, address: formatAddress(address), ...answer }
   })
@@ -226,7 +226,10 @@ async function identify(
   return { nameservice, kind: isOfRouters ? 'routers' : 'unknown', members }
 }
 
-async function ask(client: IpcClient, address: Address): Promise<Omit<Member, 'id' | 'address'>> {
+async function ask(
+  client: IpcClient,
+  address: Address,
+): Promise<Omit<NameserviceServer, 'id' | 'address'>> {
   try {
     return { isRouter: await askIsRouter(client, address, LIMITS) }
   } catch (error) {

@@ -1,4 +1,4 @@
-import type { ClusterView } from '@baton/diagnosis/spare'
+import type { ClusterStanding } from '@baton/diagnosis/spare'
 import {
   ADVICE_WITHOUT_HA,
   observeCluster,
@@ -114,15 +114,15 @@ export function queryStatuses(
 interface StandingOptions extends Omit<ObserveOptions, 'runtime' | 'localAddresses'> {
   readonly login?: Login
   /** The result of a query that has just ended. */
-  readonly before?: ClusterView | undefined
+  readonly before?: ClusterStanding | undefined
 }
 
 /** Asks all nameservices anew, and says which daemons count if a host stops. */
 export function queryStanding(
   io: CliIo,
   { login, before, ...options }: StandingOptions,
-): Promise<ClusterView> {
-  const observe = async (watches: readonly NameserviceWatch[]): Promise<ClusterView> => {
+): Promise<ClusterStanding> {
+  const observe = async (watches: readonly NameserviceWatch[]): Promise<ClusterStanding> => {
     const here = { runtime: await io.runtime(), localAddresses: io.localAddresses() }
     return standingOfCluster(
       await observeCluster(watches, { ...options, ...here }),

@@ -223,12 +223,12 @@ export function renderForecast({ hostLoss, nameNodes }: NameserviceStatus): read
   ]
 }
 
-type Member = readonly [name: string, software: Software]
+type DaemonSoftware = readonly [name: string, software: Software]
 
 /** Formats which software each daemon runs. Daemons of one kind with the same software share a row. */
 export function renderSoftware(status: NameserviceStatus, page: Page): readonly string[] {
   const { nameNodes, journalNodes, coordinationServers } = status
-  const kinds: Readonly<Record<string, readonly Member[]>> = {
+  const kinds: Readonly<Record<string, readonly DaemonSoftware[]>> = {
     NameNode: nameNodes.map(({ id, software }) => [id, software]),
     controller: nameNodes.flatMap(({ id, controller: own }) => (own ? [[id, own.software]] : [])),
     JournalNode: journalNodes.map(({ address, software }) => [address, software]),

@@ -1,7 +1,7 @@
 /** Asks an ensemble without the site files, as `baton adopt` must on a host with only ZooKeeper. */
 import { formatAddress, type Address, type Runtime } from '@baton/runtime'
-import type { ClusterView } from '../../core/standing/standing.ts'
-import { viewServers } from '../../core/standing/server.ts'
+import type { ClusterStanding } from '../../core/standing/standing.ts'
+import { standingOfServers } from '../../core/standing/server.ts'
 import { CLOSED, type CoordinationServerFacts } from '../../core/facts/facts.ts'
 import { askCoordinationServer, SRVR_FORBIDDEN } from './ask-coordination-server.ts'
 import { collectServerLists, confirmList, mayHaveList, ServerSessions } from './server-sessions.ts'
@@ -20,7 +20,7 @@ const NOT_SERVING = { kind: 'withheld', why: 'it does not serve' } as const
 export async function inspectEnsemble(
   runtime: Runtime,
   { addresses, own, config }: Configured,
-): Promise<ClusterView> {
+): Promise<ClusterStanding> {
   const sessions = new ServerSessions(runtime)
   const ask = async (address: Address): Promise<CoordinationServerFacts> => {
     const server = await askCoordinationServer(runtime, address)
@@ -38,7 +38,7 @@ export async function inspectEnsemble(
     const asked = isDown ? answers.map(server => ({ ...server, own: NOT_SERVING })) : answers
     const { lists, further } = await collectServerLists(runtime, asked, config, ask)
     const here = asked.find(({ address }) => own !== undefined && address === formatAddress(own))
-    const server = viewServers([...asked, ...further], one => one === here)
+    const server = standingOfServers([...asked, ...further], one => one === here)
     return { nameservices: [{ name: '', nameNodes: [], server, lists }], otherJournals: [] }
   } finally {
     await sessions.close()

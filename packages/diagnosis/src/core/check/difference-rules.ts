@@ -168,7 +168,7 @@ const ROWS: readonly Row[] = [
 export function differences({ sites, addresses }: Files): readonly Finding[] {
   const known = sites.map(site => ({ site, nodes: nameNodesOf(site.conf) }))
   const withNodes = known.filter(({ nodes }) => nodes.length > 0)
-  const viewsOf = new Map<string, View[]>()
+  const viewsOf = new Map<string, NameNodeInSite[]>()
   for (const { site, nodes } of withNodes) {
     for (const node of nodes) {
       const views = viewsOf.get(formatNameNode(node)) ?? []
@@ -189,7 +189,7 @@ interface SiteNameNodes {
   readonly nodes: readonly NameNode[]
 }
 
-interface View {
+interface NameNodeInSite {
   readonly site: Site
   readonly node: NameNode
 }
@@ -223,7 +223,7 @@ function keyOfList({ nameserviceId }: NameNode): string {
 
 function differenceIn(
   row: Row,
-  views: readonly View[],
+  views: readonly NameNodeInSite[],
   addresses: HostAddresses,
 ): readonly Finding[] {
   const { key, plain = text => text, remedy, consequenceIfShared } = row

@@ -1,7 +1,7 @@
 /** The answer of `baton fence test --really` in sentences. */
 import type { Identity } from '@baton/hadoop'
 import { unreachable } from '@baton/runtime'
-import type { ClusterView } from '../standing/standing.ts'
+import type { ClusterStanding } from '../standing/standing.ts'
 import { decideTestFence, type FenceRefusal, type Neighbor } from '../spare/fence-verdict.ts'
 import { wordReason } from './reason-text.ts'
 import { wordRemarks } from './remark-text.ts'
@@ -23,7 +23,7 @@ export type FenceVerdict =
       readonly nameservice: string | undefined
     }
 
-export function judgeTestFence(cluster: ClusterView, target: Identity): FenceVerdict {
+export function judgeTestFence(cluster: ClusterStanding, target: Identity): FenceVerdict {
   const decision = decideTestFence(cluster, target)
   if (decision.type === 'permitted') {
     const beside = [...new Set(decision.beside.map(nameNeighbor))]

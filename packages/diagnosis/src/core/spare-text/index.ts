@@ -1,5 +1,11 @@
 export { PARTS } from '../standing/standing.ts'
-export type { ClusterView, Member, NameNodeView, Nameservice, Part } from '../standing/standing.ts'
+export type {
+  ClusterStanding,
+  MemberStanding,
+  NameNodeStanding,
+  NameserviceStanding,
+  Part,
+} from '../standing/standing.ts'
 export type { MemberList } from '../facts/member-list.ts'
 export { judgeTestFence, type FenceScope, type FenceVerdict } from './fence-text.ts'
 export { UPGRADING } from './reason-text.ts'

@@ -1,6 +1,6 @@
 /** The sentences that say what remains after a "yes", what was not judged, and what was assumed. */
 import { cmd, hdfsCmd, hdfsCmdAt, shellWord } from '@baton/runtime'
-import type { ClusterView } from '../standing/standing.ts'
+import type { ClusterStanding } from '../standing/standing.ts'
 import type { Count, Remark, RemarkDetails } from '../spare/reasons.ts'
 import { nameParties, NOUNS } from './words.ts'
 
@@ -40,7 +40,7 @@ const SENTENCES: { readonly [T in keyof RemarkDetails]: (remark: Remark<T>) => s
 /** Nameservices that share their quorums may have the same remark, which is said once. */
 export function wordRemarks(
   remarks: readonly Remark[],
-  { nameservices }: ClusterView,
+  { nameservices }: ClusterStanding,
 ): readonly string[] {
   const isFederated = nameservices.length > 1
   const sentences = remarks.map(remark =>

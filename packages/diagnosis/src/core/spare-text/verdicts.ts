@@ -1,5 +1,5 @@
 /** Asks `core/spare` whether a cluster can spare a host, and returns the answer in sentences. */
-import type { ClusterView, Part } from '../standing/standing.ts'
+import type { ClusterStanding, Part } from '../standing/standing.ts'
 import type { Loss } from '../spare/loss.ts'
 import { findAssumptions, findReasons } from '../spare/needs.ts'
 import type { Marks, Reason } from '../spare/reasons.ts'
@@ -21,16 +21,16 @@ export interface StopVerdict {
   readonly notJudged: readonly string[]
 }
 
-export function findObstacles(cluster: ClusterView, loss: Loss): readonly Obstacle[] {
+export function findObstacles(cluster: ClusterStanding, loss: Loss): readonly Obstacle[] {
   return findReasons(cluster, loss).map(reason => toObstacle(reason, loss))
 }
 
 /** Returns the sentences that name the scope of a "yes". */
-export function listAssumptions(cluster: ClusterView, loss: Loss): readonly string[] {
+export function listAssumptions(cluster: ClusterStanding, loss: Loss): readonly string[] {
   return wordRemarks(findAssumptions(cluster, loss), cluster)
 }
 
-export function judgeStop(cluster: ClusterView, request: StopRequest): StopVerdict {
+export function judgeStop(cluster: ClusterStanding, request: StopRequest): StopVerdict {
   const { loss, reasons, remaining, notJudged } = decideStop(cluster, request)
   return {
     parts: loss.parts,

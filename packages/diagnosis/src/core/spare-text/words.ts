@@ -1,6 +1,6 @@
 /** The names and the pieces of advice that several sentences share. */
 import { batonCmd, batonCmdOnOne, clusterCmd, hdfsAccountCmd } from '@baton/runtime'
-import type { ObserverView, Part } from '../standing/standing.ts'
+import type { ObserverCommands, Part } from '../standing/standing.ts'
 import type { MemberList } from '../facts/member-list.ts'
 import type { Purpose } from '../spare/loss.ts'
 
@@ -94,6 +94,6 @@ export function nameParties(lists: readonly MemberList[]): string {
 }
 
 /** Returns the advice for a command that works only on a standby. */
-export function adviseDetour({ toStandby, toObserver }: ObserverView): string {
+export function adviseDetour({ toStandby, toObserver }: ObserverCommands): string {
   return `As the HDFS superuser, run ${toStandby}, which is safe for an observer. Then repeat this command, and afterwards run ${toObserver}`
 }

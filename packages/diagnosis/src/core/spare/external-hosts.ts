@@ -1,5 +1,5 @@
 /** Tells by their names which members run outside Kubernetes, and so share no node with a pod. */
-import type { Member } from '../standing/standing.ts'
+import type { MemberStanding } from '../standing/standing.ts'
 
 /** The forms of the names of Services and pods, also as the search path of a pod completes them. */
 const CLUSTER_NAME = /^(?:[^.]+-\d+\.)?[^.]+(?:\.[^.]+)?$|\.(?:svc|pod)(?:\.|$)/
@@ -9,7 +9,7 @@ const PUBLIC_DOMAIN = /^[^.]+\.[^.]+\.(?:com|org|edu|gov)$/
 const DEDICATED_HOST = /^(?:zk|zoo|zookeeper|jn|journal|journalnode)-?\d*\./i
 
 /** True if all members have the names of hosts that are no pod, no Service and no node. */
-export function isExternal(members: readonly Member[] = []): boolean {
+export function isExternal(members: readonly MemberStanding[] = []): boolean {
   const hosts = members.map(({ address }) => address.replace(/:\d+$/, ''))
   return hosts.length > 0 && hosts.every(isOutsideKubernetes)
 }

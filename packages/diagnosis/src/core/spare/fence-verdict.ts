@@ -1,7 +1,12 @@
 /** Decides whether an operator may fence a NameNode as a test. Any method may switch its host off. */
 import type { Identity } from '@baton/hadoop'
 import { PARTS } from '../standing/standing.ts'
-import type { ClusterView, NameNodeView, ObserverView, Part } from '../standing/standing.ts'
+import type {
+  ClusterStanding,
+  NameNodeStanding,
+  ObserverCommands,
+  Part,
+} from '../standing/standing.ts'
 import type { Loss } from './loss.ts'
 import { findAssumptions, findReasons } from './needs.ts'
 import type { Reason, Remark } from './reasons.ts'
@@ -13,9 +18,9 @@ export type Neighbor =
 
 export type FenceRefusal =
   | { readonly type: 'active' | 'aboutToBeActive' }
-  | { readonly type: 'observer'; readonly observer: ObserverView }
+  | { readonly type: 'observer'; readonly observer: ObserverCommands }
   /** `target` is undefined if the nameservice has no such NameNode. */
-  | { readonly type: 'notKnownAsStandby'; readonly target: NameNodeView | undefined }
+  | { readonly type: 'notKnownAsStandby'; readonly target: NameNodeStanding | undefined }
   | { readonly type: 'busy'; readonly busy: string }
   | { readonly type: 'hostNeeded'; readonly reason: Reason; readonly loss: Loss }
 
@@ -26,7 +31,7 @@ export interface FencePermit {
 }
 
 export function decideTestFence(
-  cluster: ClusterView,
+  cluster: ClusterStanding,
   { nameserviceId, namenodeId }: Identity,
 ): FencePermit | FenceRefusal {
   const nodes = cluster.nameservices.find(({ name }) => name === nameserviceId)?.nameNodes ?? []
@@ -50,9 +55,14 @@ export function decideTestFence(
   return { type: 'permitted', beside: listBeside(cluster, target), assumptions }
 }
 
-function listBeside({ nameservices }: ClusterView, target: NameNodeView): readonly Neighbor[] {
-  const select = (daemon: Part, all: readonly Pick<NameNodeView, 'address' | 'isHere'>[] = []) =>
-    all.filter(one => one.isHere && one !== target).map(({ address }) => ({ daemon, address }))
+function listBeside(
+  { nameservices }: ClusterStanding,
+  target: NameNodeStanding,
+): readonly Neighbor[] {
+  const select = (
+    daemon: Part,
+    all: readonly Pick<NameNodeStanding, 'address' | 'isHere'>[] = [],
+  ) => all.filter(one => one.isHere && one !== target).map(({ address }) => ({ daemon, address }))
   return nameservices.flatMap((one): readonly Neighbor[] => [
     ...select('namenode', one.nameNodes),
     ...select('server', one.server),

@@ -3,7 +3,7 @@
  * `adopt` and `fence test --really` all ask `findReasons`. What is not seen to remain counts as
  * lost. No controller asks, so nothing here keeps one from attempting a failover.
  */
-import { type ClusterView, type Nameservice } from '../standing/standing.ts'
+import { type ClusterStanding, type NameserviceStanding } from '../standing/standing.ts'
 import { QUORUMS } from '../facts/member-list.ts'
 import { isExternal } from './external-hosts.ts'
 import { traitsOf, type Loss, type Purpose } from './loss.ts'
@@ -37,11 +37,11 @@ interface Need {
     readonly evenIfUntouched?: readonly Purpose[]
   }
   readonly inNameservice?: (
-    nameservice: Nameservice,
+    nameservice: NameserviceStanding,
     loss: Loss,
-    cluster: ClusterView,
+    cluster: ClusterStanding,
   ) => readonly Reason[]
-  readonly inCluster?: (cluster: ClusterView, loss: Loss) => readonly Reason[]
+  readonly inCluster?: (cluster: ClusterStanding, loss: Loss) => readonly Reason[]
 }
 
 const STOPS = ['stop', 'fence'] as const
@@ -89,7 +89,7 @@ const NEEDS: Readonly<Record<string, Need>> = {
 }
 
 /** Returns the reasons against the loss. The answer is "yes" if there are none. */
-export function findReasons(cluster: ClusterView, loss: Loss): readonly Reason[] {
+export function findReasons(cluster: ClusterStanding, loss: Loss): readonly Reason[] {
   return [
     ...cluster.nameservices.flatMap(one => judgeNameservice(one, loss, cluster)),
     ...listNeeds(loss).flatMap(({ inCluster }) => inCluster?.(cluster, loss) ?? []),
@@ -97,7 +97,7 @@ export function findReasons(cluster: ClusterView, loss: Loss): readonly Reason[]
 }
 
 /** Returns what a "yes" assumes in the place of facts that the daemons have not told. */
-export function findAssumptions({ nameservices }: ClusterView, loss: Loss): readonly Remark[] {
+export function findAssumptions({ nameservices }: ClusterStanding, loss: Loss): readonly Remark[] {
   const ofLists = nameservices.flatMap(one => findAssumedLists(one, loss))
   if (!loss.isNodeUnknown) return ofLists
   const external = QUORUMS.filter(part => nameservices.some(one => isExternal(one[part])))
@@ -117,9 +117,9 @@ function forLoss(quorum: NonNullable<Need['quorum']>, { purpose }: Loss): Quorum
 }
 
 function judgeNameservice(
-  nameservice: Nameservice,
+  nameservice: NameserviceStanding,
   loss: Loss,
-  cluster: ClusterView,
+  cluster: ClusterStanding,
 ): readonly Reason[] {
   const found = listNeeds(loss).flatMap(({ quorum, inNameservice }) =>
     quorum
@@ -138,7 +138,7 @@ function judgeNameservice(
     .map(reason => ({ ...reason, nameservice: nameservice.name }))
 }
 
-function findAssumedLists(nameservice: Nameservice, loss: Loss): readonly Remark[] {
+function findAssumedLists(nameservice: NameserviceStanding, loss: Loss): readonly Remark[] {
   const lists = listNeeds(loss)
     .flatMap(({ quorum }) =>
       quorum ? selectQuorums(forLoss(quorum, loss), nameservice, loss) : [],
@@ -157,7 +157,7 @@ function findAssumedLists(nameservice: Nameservice, loss: Loss): readonly Remark
   return [...configured, ...ofFollowers]
 }
 
-function requireMembers(nameservice: Nameservice): readonly Reason[] {
+function requireMembers(nameservice: NameserviceStanding): readonly Reason[] {
   return QUORUMS.filter(part => nameservice[part]?.length === 0).map(missing => ({
     type: 'noMembers',
     kind: 'unseen',
@@ -165,7 +165,7 @@ function requireMembers(nameservice: Nameservice): readonly Reason[] {
   }))
 }
 
-function keepJournals({ otherJournals }: ClusterView, loss: Loss): readonly Reason[] {
+function keepJournals({ otherJournals }: ClusterStanding, loss: Loss): readonly Reason[] {
   if (!loss.parts.includes('journalnode')) return []
   return otherJournals
     .filter(({ writer }) => writer !== 'abandoned')

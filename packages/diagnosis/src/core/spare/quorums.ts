@@ -1,5 +1,5 @@
 /** Judges a quorum under the lists of the parties that depend on it. `needs.ts` names those. */
-import type { Nameservice } from '../standing/standing.ts'
+import type { NameserviceStanding } from '../standing/standing.ts'
 import type { MemberList, QuorumPart } from '../facts/member-list.ts'
 import { groupLists, isDisputed } from './lists.ts'
 import { traitsOf, type Loss } from './loss.ts'
@@ -19,7 +19,7 @@ const UNJUDGED = { kind: 'majority', risk: 'unverified' } as const
 
 export function keepQuorum(
   need: QuorumNeed,
-  nameservice: Nameservice,
+  nameservice: NameserviceStanding,
   loss: Loss,
 ): readonly Reason[] {
   const { lists = [] } = nameservice
@@ -31,7 +31,7 @@ export function keepQuorum(
 /** Returns one quorum for each list on which the answer depends. */
 export function selectQuorums(
   { part, party, evenIfUntouched }: QuorumNeed,
-  nameservice: Nameservice,
+  nameservice: NameserviceStanding,
   loss: Loss,
 ): readonly Quorum[] {
   const { [part]: members = [], lists = [] } = nameservice
@@ -47,7 +47,11 @@ export function selectQuorums(
 }
 
 /** The list of a server counts even if it stops, because the others may have served under it. */
-function isNeeded({ party, name }: MemberList, { nameNodes }: Nameservice, loss: Loss): boolean {
+function isNeeded(
+  { party, name }: MemberList,
+  { nameNodes }: NameserviceStanding,
+  loss: Loss,
+): boolean {
   if (party === 'server') return true
   if (loss.successor !== undefined) return name === loss.successor
   const { isHere, state } = nameNodes.find(({ id }) => id === name) ?? {}
@@ -104,7 +108,7 @@ function keepShownList(quorum: Quorum, loss: Loss): readonly Reason[] {
 
 /** A server ignores the votes for a server that it does not know, so counting proves nothing. */
 export function keepElection(
-  { server = [], lists = [] }: Nameservice,
+  { server = [], lists = [] }: NameserviceStanding,
   loss: Loss,
 ): readonly Reason[] {
   const lost = server.filter(({ isHere }) => isHere && loss.parts.includes('server'))
@@ -116,7 +120,7 @@ export function keepElection(
 }
 
 /** Any standby may win the election. One without its JournalNodes then holds the lock for minutes. */
-export function keepRivals(nameservice: Nameservice, loss: Loss): readonly Reason[] {
+export function keepRivals(nameservice: NameserviceStanding, loss: Loss): readonly Reason[] {
   const need = { part: 'journalnode', party: 'namenode', evenIfUntouched: true } as const
   const lacksMajority = (successor: string): boolean =>
     keepQuorum(need, nameservice, { ...loss, successor }).some(({ risk }) => risk === undefined)

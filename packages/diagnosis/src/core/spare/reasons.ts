@@ -1,5 +1,5 @@
 /** What this folder answers, as data. `core/spare-text` has the sentences. */
-import type { ObserverView, OtherJournal, Part } from '../standing/standing.ts'
+import type { ObserverCommands, OtherJournal, Part } from '../standing/standing.ts'
 import type { MemberList, QuorumPart } from '../facts/member-list.ts'
 import type { Shortfall } from './shortfall.ts'
 
@@ -30,7 +30,7 @@ export interface Marks {
 /** How the active role could leave the host, or why it cannot. */
 export type Handover =
   | { readonly way: 'noOtherHost' | 'noneReady' | 'manual' | 'switchover' | 'switchoverInPod' }
-  | { readonly way: 'onlyObservers'; readonly observer: ObserverView }
+  | { readonly way: 'onlyObservers'; readonly observer: ObserverCommands }
 
 interface InChange {
   /** Other parties have another list. */
@@ -63,7 +63,7 @@ export interface ReasonDetails {
   readonly activeHere: OfNameNode & { readonly handover: Handover }
   readonly successorHere: OfNameNode
   readonly stateUnknown: OfNameNode & { readonly fault: string | undefined }
-  readonly observerRestarts: OfNameNode & { readonly observer: ObserverView }
+  readonly observerRestarts: OfNameNode & { readonly observer: ObserverCommands }
   readonly singleNameNodeHere: { readonly address: string }
   readonly singleNameNodeUnnamed: object
   readonly lastDataNode: object
@@ -94,7 +94,7 @@ export interface RemarkDetails {
     readonly counts: readonly Count[]
   }
   readonly journalLeft: { readonly id: string; readonly count: Count }
-  readonly observerReturns: OfNameNode & { readonly observer: ObserverView }
+  readonly observerReturns: OfNameNode & { readonly observer: ObserverCommands }
 
   // What was not judged
   readonly replicas: { readonly nameservices: readonly string[] }

@@ -1,12 +1,16 @@
 /** The checks of NameNodes and DataNodes that the table in `needs.ts` names. */
-import type { ClusterView, NameNodeView, Nameservice } from '../standing/standing.ts'
+import type {
+  ClusterStanding,
+  NameNodeStanding,
+  NameserviceStanding,
+} from '../standing/standing.ts'
 import { traitsOf, type Loss } from './loss.ts'
 import type { Handover, Reason } from './reasons.ts'
 
 export function requireOneActive(
-  nameservice: Nameservice,
+  nameservice: NameserviceStanding,
   loss: Loss,
-  cluster: ClusterView,
+  cluster: ClusterStanding,
 ): readonly Reason[] {
   const { nameNodes } = nameservice
   const [active, second] = listActive(nameservice)
@@ -23,7 +27,7 @@ export function requireOneActive(
 }
 
 /** A command logs in by itself only with the keytab of a NameNode or a JournalNode of its host. */
-function needsTicket({ usesKerberos, nameservices }: ClusterView, loss: Loss): boolean {
+function needsTicket({ usesKerberos, nameservices }: ClusterStanding, loss: Loss): boolean {
   if (!usesKerberos || traitsOf(loss).isRemote) return false
   const owners = nameservices.flatMap(({ nameNodes, journalnode = [] }) => [
     ...nameNodes,
@@ -32,26 +36,26 @@ function needsTicket({ usesKerberos, nameservices }: ClusterView, loss: Loss): b
   return !owners.some(({ isHere }) => isHere)
 }
 
-export function requireService(nameservice: Nameservice): readonly Reason[] {
+export function requireService(nameservice: NameserviceStanding): readonly Reason[] {
   return listActive(nameservice).flatMap(({ id, whyNotServing: why }) =>
     why ? { type: 'notServing', id, why } : [],
   )
 }
 
-export function requireHealthCheck(nameservice: Nameservice): readonly Reason[] {
+export function requireHealthCheck(nameservice: NameserviceStanding): readonly Reason[] {
   return listActive(nameservice)
     .filter(({ isHealthHidden }) => isHealthHidden)
     .map(({ id }) => ({ type: 'healthDenied', id }))
 }
 
-export function requireFinalized({ nameNodes }: Nameservice): readonly Reason[] {
+export function requireFinalized({ nameNodes }: NameserviceStanding): readonly Reason[] {
   return nameNodes.some(({ isUpgrading }) => isUpgrading) ? [{ type: 'upgrading' }] : []
 }
 
 export function keepActive(
-  nameservice: Nameservice,
+  nameservice: NameserviceStanding,
   loss: Loss,
-  cluster: ClusterView,
+  cluster: ClusterStanding,
 ): readonly Reason[] {
   if (!stopsRole(loss)) return []
   const handover = findHandover(nameservice, cluster)
@@ -60,7 +64,7 @@ export function keepActive(
     .map(({ id }) => ({ type: 'activeHere', kind: 'active', id, handover }))
 }
 
-function findHandover({ nameNodes }: Nameservice, { isInPods }: ClusterView): Handover {
+function findHandover({ nameNodes }: NameserviceStanding, { isInPods }: ClusterStanding): Handover {
   const others = nameNodes.filter(node => !node.isHere)
   if (others.length === 0) return { way: 'noOtherHost' }
   const observer = others.every(node => node.observer) ? others[0]?.observer : undefined
@@ -71,7 +75,7 @@ function findHandover({ nameNodes }: Nameservice, { isInPods }: ClusterView): Ha
 }
 
 /** A NameNode must be known to restart in the state that it has now. */
-export function keepState({ nameNodes }: Nameservice, { parts }: Loss): readonly Reason[] {
+export function keepState({ nameNodes }: NameserviceStanding, { parts }: Loss): readonly Reason[] {
   if (!parts.includes('namenode')) return []
   const own = nameNodes.filter(node => node.isHere && !hasRole(node))
   return own.flatMap(({ id, state, fault, observer }): readonly Reason[] => {
@@ -81,7 +85,10 @@ export function keepState({ nameNodes }: Nameservice, { parts }: Loss): readonly
   })
 }
 
-export function keepLastDataNode({ dataNodes = [] }: Nameservice, loss: Loss): readonly Reason[] {
+export function keepLastDataNode(
+  { dataNodes = [] }: NameserviceStanding,
+  loss: Loss,
+): readonly Reason[] {
   const { isWholeHost, running = [] } = loss
   // A DataNode may register under a name that does not lead to its host.
   const lostCount = Math.max(
@@ -92,14 +99,17 @@ export function keepLastDataNode({ dataNodes = [] }: Nameservice, loss: Loss): r
   return [{ type: 'lastDataNode', kind: 'datanode' }]
 }
 
-export function keepSuccessor({ nameNodes }: Nameservice, { successor }: Loss): readonly Reason[] {
+export function keepSuccessor(
+  { nameNodes }: NameserviceStanding,
+  { successor }: Loss,
+): readonly Reason[] {
   return nameNodes
     .filter(({ id, isHere }) => id === successor && isHere)
     .map(({ id }) => ({ type: 'successorHere', id }))
 }
 
 export function keepSingleNameNodes(
-  { singleNameNodes = [] }: ClusterView,
+  { singleNameNodes = [] }: ClusterStanding,
   loss: Loss,
 ): readonly Reason[] {
   if (!loss.parts.includes('namenode')) return []
@@ -111,7 +121,7 @@ export function keepSingleNameNodes(
   })
 }
 
-export function listActive({ nameNodes }: Nameservice): readonly NameNodeView[] {
+export function listActive({ nameNodes }: NameserviceStanding): readonly NameNodeStanding[] {
   return nameNodes.filter(({ state }) => state === 'active')
 }
 
@@ -119,10 +129,10 @@ export function stopsRole({ parts }: Loss): boolean {
   return parts.includes('namenode') || parts.includes('zkfc')
 }
 
-export function canTakeOver({ state, fault, controller }: NameNodeView): boolean {
+export function canTakeOver({ state, fault, controller }: NameNodeStanding): boolean {
   return state === 'standby' && fault === undefined && controller?.fault === undefined
 }
 
-function hasRole({ state, controller }: NameNodeView): boolean {
+function hasRole({ state, controller }: NameNodeStanding): boolean {
   return state === 'active' || controller?.holdsLock === true
 }

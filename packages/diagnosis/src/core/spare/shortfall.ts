@@ -1,11 +1,11 @@
 /** Finds out why one list of members would have no quorum. */
-import type { Member } from '../standing/standing.ts'
+import type { MemberStanding } from '../standing/standing.ts'
 import type { Loss } from './loss.ts'
 import { holds, tally, type Quorum, type Tally, type Voter } from './tally.ts'
 
 /**
  * - `layout`: there would be no quorum even if all other members worked.
- * - `joining`, `cutOff`, `refusing`: the members with that flag of `Member` would be enough.
+ * - `joining`, `cutOff`, `refusing`: the members with that flag of `MemberStanding` would be enough.
  * - `unsureServer`: a list names a server that cannot be relied on.
  * - `fault`: a member must be repaired.
  */
@@ -52,6 +52,9 @@ function findUnknown(onOwnNode: Tally): Unknown | undefined {
   return onOwnNode.list?.party === 'zkfc' ? 'controller' : undefined
 }
 
-function having(flag: keyof Member & `is${string}`, voters: readonly Voter[]): readonly Voter[] {
+function having(
+  flag: keyof MemberStanding & `is${string}`,
+  voters: readonly Voter[],
+): readonly Voter[] {
   return voters.filter(voter => voter[flag])
 }

@@ -1,7 +1,12 @@
 /** The answer of `baton ok-to-stop`: which parts stop, what remains, and what was not judged. */
 import { PARTS } from '../standing/standing.ts'
 import { QUORUMS } from '../facts/member-list.ts'
-import type { ClusterView, Nameservice, OtherJournal, Part } from '../standing/standing.ts'
+import type {
+  ClusterStanding,
+  NameserviceStanding,
+  OtherJournal,
+  Part,
+} from '../standing/standing.ts'
 import type { Loss } from './loss.ts'
 import { findAssumptions, findReasons } from './needs.ts'
 import type { Count, Reason, Remark } from './reasons.ts'
@@ -23,7 +28,7 @@ export interface StopDecision {
   readonly notJudged: readonly Remark[]
 }
 
-export function decideStop(cluster: ClusterView, request: StopRequest): StopDecision {
+export function decideStop(cluster: ClusterStanding, request: StopRequest): StopDecision {
   const { named, running, hasRouter = false } = request
   const isWholeHost = named.length === 0
   const parts = PARTS.filter(part =>
@@ -59,7 +64,7 @@ export function decideStop(cluster: ClusterView, request: StopRequest): StopDeci
 
 /** Counts the daemons of this kind that the cluster names with an address of this host. */
 function countHere(
-  { nameservices, otherJournals, singleNameNodes = [] }: ClusterView,
+  { nameservices, otherJournals, singleNameNodes = [] }: ClusterStanding,
   part: Part,
 ): number {
   const nameNodes = nameservices.flatMap(one => one.nameNodes)
@@ -79,7 +84,7 @@ function countHere(
 }
 
 /** The stop of a daemon that the cluster does not name would count for nothing. */
-function findUnnamed(cluster: ClusterView, loss: Loss, hasRouter: boolean): readonly Reason[] {
+function findUnnamed(cluster: ClusterStanding, loss: Loss, hasRouter: boolean): readonly Reason[] {
   const { parts, isWholeHost, running = [] } = loss
   const kind = 'unseen'
   // An unnamed ZooKeeper may belong to another application. `tally` counts it as a lost member.
@@ -100,12 +105,12 @@ function findUnnamed(cluster: ClusterView, loss: Loss, hasRouter: boolean): read
   })
 }
 
-function hasDataNode({ nameservices }: ClusterView, { running = [] }: Loss): boolean {
+function hasDataNode({ nameservices }: ClusterStanding, { running = [] }: Loss): boolean {
   const listed = nameservices.flatMap(({ dataNodes = [] }) => dataNodes)
   return running.includes('datanode') || listed.some(({ isHere }) => isHere)
 }
 
-function findRest(nameservice: Nameservice, loss: Loss): Remark {
+function findRest(nameservice: NameserviceStanding, loss: Loss): Remark {
   const { name, nameNodes } = nameservice
   const standbys = nameNodes
     .filter(node => canTakeOver(node) && !(stopsRole(loss) && node.isHere))
@@ -129,20 +134,20 @@ function countRest(quorum: Quorum, loss: Loss): Count {
 }
 
 /** Notes if this host's NameNode would not be an observer after its stop. */
-function findReturn({ name: nameservice, nameNodes }: Nameservice): readonly Remark[] {
+function findReturn({ name: nameservice, nameNodes }: NameserviceStanding): readonly Remark[] {
   return nameNodes.flatMap(({ id, isHere, observer }): readonly Remark[] => {
     if (!isHere || observer === undefined || observer.startsAsObserver) return []
     return [{ type: 'observerReturns', nameservice, id, observer }]
   })
 }
 
-function findHiddenHealth(nameservice: Nameservice): readonly Remark[] {
+function findHiddenHealth(nameservice: NameserviceStanding): readonly Remark[] {
   return listActive(nameservice)
     .filter(({ isHealthHidden }) => isHealthHidden)
     .map(({ id }) => ({ type: 'healthHidden', nameservice: nameservice.name, id }))
 }
 
-function listLimits({ nameservices, mayKeepMore }: ClusterView, loss: Loss): readonly Remark[] {
+function listLimits({ nameservices, mayKeepMore }: ClusterStanding, loss: Loss): readonly Remark[] {
   const servers = nameservices.flatMap(({ server = [] }) => server)
   const hasLeader = servers.some(({ isHere, isLeader }) => isHere && isLeader)
   const limits: readonly (Remark | false)[] = [

@@ -1,5 +1,5 @@
 /** Sorts the voters of one party's list by what becomes of them. `majority.ts` does the counting. */
-import type { Member } from '../standing/standing.ts'
+import type { MemberStanding } from '../standing/standing.ts'
 import type { MemberList, QuorumPart } from '../facts/member-list.ts'
 import { isExternal } from './external-hosts.ts'
 import { traitsOf, type Loss } from './loss.ts'
@@ -7,12 +7,12 @@ import { canLoseAnyOne, isQuorum } from './majority.ts'
 
 export interface Quorum {
   readonly part: QuorumPart
-  readonly members: readonly Member[]
+  readonly members: readonly MemberStanding[]
   /** The default is a majority of the members with `isVoter`. */
   readonly list?: MemberList | undefined
 }
 
-export interface Voter extends Member {
+export interface Voter extends MemberStanding {
   /**
    * Why a member of the list does not count, although it has no fault of its own: it was not found,
    * the active NameNode does not write to it, or it runs as an observer.

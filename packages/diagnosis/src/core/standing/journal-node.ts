@@ -5,7 +5,7 @@
 import { valueOf, whyNot } from '../facts/answers.ts'
 import type { JournalFault, JournalNodeFacts } from '../facts/facts.ts'
 import type { JournalReading, JournalSeat } from '../facts/observation.ts'
-import type { Member } from './standing.ts'
+import type { MemberStanding } from './standing.ts'
 
 interface FaultKind {
   readonly refusesEdits: boolean
@@ -76,7 +76,7 @@ export function isMissing({ answer }: JournalNodeFacts): boolean {
   return answer.kind === 'silent' || (answer.kind === 'answered' && answer.value === null)
 }
 
-type Objection = Pick<Member, 'fault' | 'doubt' | 'isJoining' | 'isCutOff' | 'isRefusing'>
+type Objection = Pick<MemberStanding, 'fault' | 'doubt' | 'isJoining' | 'isCutOff' | 'isRefusing'>
 
 interface WrittenJournal extends JournalReading {
   /** Present while the active NameNode's controller sends lease probes to all JournalNodes. */
@@ -92,10 +92,10 @@ const NO_EDIT = 'was not seen to take an edit'
  * without a restart since then. Both facts come from `/jmx`, because with Kerberos a JournalNode answers
  * calls only from NameNodes. `before` has the members of a poll that has just ended.
  */
-export function viewJournalNodes(
+export function standingOfJournalNodes(
   journal: WrittenJournal,
-  before: readonly Member[] = [],
-): readonly Member[] {
+  before: readonly MemberStanding[] = [],
+): readonly MemberStanding[] {
   return journal.seats.map(seat => {
     const { address, isHere, called, metrics, channel } = seat
     const isSeen = called?.answer.kind === 'withheld' || (!called && metrics.kind === 'answered')

@@ -4,7 +4,7 @@ import { batonCmd } from '@baton/runtime'
 import { transitionCommand } from './observer-commands.ts'
 import { causeOf, isBusy, reportOf, stateOf, valueOf, whyNot } from '../facts/answers.ts'
 import type { ControllerFacts, NameNodeFacts } from '../facts/facts.ts'
-import type { NameNodeView, ObserverView } from './standing.ts'
+import type { NameNodeStanding, ObserverCommands } from './standing.ts'
 
 /** What the facts of the other daemons say about a NameNode. */
 interface Surroundings {
@@ -23,10 +23,10 @@ interface ObserverSite {
   readonly complete: CompleteCommands
 }
 
-export function viewNameNode(
+export function standingOfNameNode(
   node: NameNodeFacts,
   { isHere, isReady, hasLock = false, site }: Surroundings,
-): NameNodeView {
+): NameNodeStanding {
   const { id, address, status, health, controller, isUpgrading = false } = node
   const state = stateOf(node)
   const denial = state === undefined && hidesState(node) ? whyNot(status) : undefined
@@ -76,7 +76,7 @@ function findWhyNotServing({ service, health, safeMode }: NameNodeFacts): string
 function judgeController(
   { answer, software }: ControllerFacts,
   hasLock: boolean,
-): NonNullable<NameNodeView['controller']> {
+): NonNullable<NameNodeStanding['controller']> {
   const implementation = software?.implementation
   if (answer.kind !== 'answered') {
     const isBaton = implementation === 'baton'
@@ -95,7 +95,7 @@ function judgeController(
 function describeObserver(
   { id, software, controller }: NameNodeFacts,
   { startsAsObserver, complete }: ObserverSite,
-): ObserverView {
+): ObserverCommands {
   // Hadoop ignores `dfs.namenode.observer.enabled` before 3.4, so an unknown release may too.
   const [major = 0, minor = 0] = software?.version?.split('.').map(Number) ?? []
   const isAutomatic = controller !== undefined

@@ -1,7 +1,7 @@
 /** Decides whether a coordination server counts for a quorum. The servers' lists say which of them vote. */
 import { valueOf, whyNot } from '../facts/answers.ts'
 import type { CoordinationServerFacts } from '../facts/facts.ts'
-import type { Member } from './standing.ts'
+import type { MemberStanding } from './standing.ts'
 
 export type ServerFault =
   | 'silent'
@@ -47,13 +47,13 @@ export function hasDiskFault({ isDiskFull, isDiskHung }: CoordinationServerFacts
   return isDiskFull === true || isDiskHung === true
 }
 
-export function viewServers(
+export function standingOfServers(
   servers: readonly CoordinationServerFacts[],
   isHere: (server: CoordinationServerFacts) => boolean,
   isSplit = false,
-): readonly Member[] {
+): readonly MemberStanding[] {
   const voters = servers.filter(({ answer }) => valueOf(answer)?.mode !== 'observer')
-  return servers.map((server): Member => {
+  return servers.map((server): MemberStanding => {
     const { address, software, answer, isUnlisted } = server
     const isRefusing = answer.kind === 'withheld'
     const fault =

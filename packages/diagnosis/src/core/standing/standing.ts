@@ -13,7 +13,7 @@ export type Part = (typeof PARTS)[number]
  * A JournalNode or a coordination server. `fault` and `doubt` complete a sentence about it, which is
  * only quoted: a verdict depends on whether they are present, never on their words.
  */
-export interface Member {
+export interface MemberStanding {
   readonly address: string
   readonly isHere: boolean
   /** Undefined if the member runs, but hides its software from the caller. */
@@ -37,7 +37,7 @@ export interface Member {
   readonly lastTxid?: number
 }
 
-export interface ObserverView {
+export interface ObserverCommands {
   /** By the caller's site files, so this holds only for a NameNode of the caller's host. */
   readonly startsAsObserver: boolean
   /** The commands that change its state. */
@@ -45,14 +45,14 @@ export interface ObserverView {
   readonly toObserver: string
 }
 
-export interface NameNodeView {
+export interface NameNodeStanding {
   readonly id: string
   readonly address: string
   readonly isHere: boolean
   /** Absent if the NameNode has not reported its state. */
   readonly state?: string
   /** Present if the state is `observer`. */
-  readonly observer?: ObserverView
+  readonly observer?: ObserverCommands
   /** Why the NameNode could not take over now. Absent if it could, or is active. */
   readonly fault?: string
   /** The message with which the caller was denied the state. */
@@ -76,11 +76,11 @@ export interface NameNodeView {
 }
 
 /** A nameservice with both its quorums. A quorum is absent if the nameservice works without it. */
-export interface Nameservice {
+export interface NameserviceStanding {
   readonly name: string
-  readonly nameNodes: readonly NameNodeView[]
-  readonly journalnode?: readonly Member[]
-  readonly server?: readonly Member[]
+  readonly nameNodes: readonly NameNodeStanding[]
+  readonly journalnode?: readonly MemberStanding[]
+  readonly server?: readonly MemberStanding[]
   readonly lists?: readonly MemberList[] | undefined
   /** The DataNodes that the active NameNode hears. Absent if they are many, or unknown. */
   readonly dataNodes?: readonly { readonly isHere: boolean }[]
@@ -88,11 +88,11 @@ export interface Nameservice {
 
 /** A journal that the host's JournalNode keeps for none of the cluster's `nameservices`. */
 export interface OtherJournal extends Pick<OtherJournalReading, 'id' | 'writer'> {
-  readonly members: readonly Member[]
+  readonly members: readonly MemberStanding[]
 }
 
-export interface ClusterView {
-  readonly nameservices: readonly Nameservice[]
+export interface ClusterStanding {
+  readonly nameservices: readonly NameserviceStanding[]
   readonly otherJournals: readonly OtherJournal[]
   readonly singleNameNodes?: readonly SingleNameNode[]
   readonly usesKerberos?: boolean

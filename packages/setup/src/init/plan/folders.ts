@@ -5,7 +5,7 @@ import { shellWord, formatAddress } from '@baton/runtime'
 import { logVariables } from './environment.ts'
 import { packInheritance } from './inheritance.ts'
 import { jaasFile, JAVA_ENV, KERBEROS_ZOO_CFG } from './kerberos.ts'
-import { journalPort, QUORUM, type Plan } from './plan.ts'
+import { journalPort, QUORUM, type InitPlan } from './plan.ts'
 import type { Report } from './report.ts'
 import { editProperty, EMPTY_SITE, ownProperties, siteText } from './site-xml.ts'
 import {
@@ -25,7 +25,7 @@ import { nextSteps, OTHER_HOSTS_FOLDER } from './steps.ts'
 const ROLES = ['nn1', 'nn2']
 
 export async function makeFolders(
-  plan: Plan,
+  plan: InitPlan,
   report: Report,
   { deployDirectory, stepsText }: Readonly<Record<'deployDirectory' | 'stepsText', string>>,
 ): Promise<Files> {
@@ -66,7 +66,7 @@ export async function makeFolders(
 }
 
 /** The hosts of clients get no password, and of the private files only the site files. */
-function withoutSecrets(files: Files, { conf }: Plan): Files {
+function withoutSecrets(files: Files, { conf }: InitPlan): Files {
   const cleaned = new Map<string, FileContent>()
   for (const [name, file] of files) {
     const isShared = isPublic(file) || SITE_FILES.some(one => name.startsWith(one))
@@ -87,7 +87,7 @@ function withoutSecrets(files: Files, { conf }: Plan): Files {
   return cleaned
 }
 
-function zooCfg({ servers, conf }: Plan, sample: string): string {
+function zooCfg({ servers, conf }: InitPlan, sample: string): string {
   const text = sample
     .replace(/^(?:#.*\n)+/, '# Written by baton init. All servers have the same file.\n')
     .replace(
@@ -98,7 +98,7 @@ function zooCfg({ servers, conf }: Plan, sample: string): string {
 }
 
 /** Returns the web port if it is Hadoop's default, which depends on the release. A step verifies it. */
-function assumedWebPort({ old, conf }: Plan): number | undefined {
+function assumedWebPort({ old, conf }: InitPlan): number | undefined {
   const key = `dfs.namenode.${httpPolicy(conf).http ? 'http' : 'https'}-address`
   const port = addressOf(conf, key)?.port ?? 0
   const isSet = [...keysOf(old).keys()].some(one => /^dfs\.namenode\.https?-/.test(one))
@@ -106,7 +106,7 @@ function assumedWebPort({ old, conf }: Plan): number | undefined {
 }
 
 function planScript(
-  plan: Plan,
+  plan: InitPlan,
   report: Report,
   { id, folder, role }: Readonly<Record<'id' | 'folder' | 'role', string>>,
 ): readonly string[] {

@@ -40,7 +40,7 @@ interface PlanRequest {
   readonly overrides: readonly (readonly [string, string])[]
 }
 
-export interface Plan extends Layout {
+export interface InitPlan extends Layout {
   readonly kind: 'conversion' | 'new'
   readonly old: Site
   readonly site: Site
@@ -57,7 +57,7 @@ export interface Plan extends Layout {
   readonly ownsFencing: boolean
 }
 
-export function makePlan({ args, options, overrides }: PlanRequest, old: Site): Promise<Plan> {
+export function makePlan({ args, options, overrides }: PlanRequest, old: Site): Promise<InitPlan> {
   const [oldName = ''] = getNameServiceIds(old.conf)
   const chosen = new Map(overrides.map(([key, value]) => [currentName(key), value]))
   if (options.zookeeper !== undefined) chosen.set(QUORUM, options.zookeeper)

@@ -3,13 +3,13 @@ import { isKerberosOn } from '@baton/hadoop'
 import { cmd, formatAddress } from '@baton/runtime'
 import { isLocalOnly, type Roles } from './layout.ts'
 import { authorizes, neededPrincipals, type NeededPrincipal } from './kerberos.ts'
-import type { Plan } from './plan.ts'
+import type { InitPlan } from './plan.ts'
 import { differences, ownValue, type Difference } from './site.ts'
 import { listSteps, OTHER_HOSTS_FOLDER, type Operator, type Steps } from './steps.ts'
 import { isTemporary, type Storage } from './storage.ts'
 
 export interface Report extends Steps {
-  readonly kind: Plan['kind']
+  readonly kind: InitPlan['kind']
   readonly nameservice: string
   readonly source: string
   readonly directory: string
@@ -21,7 +21,7 @@ export interface Report extends Steps {
   readonly notes: readonly string[]
 }
 
-export function makeReport(plan: Plan, operator: Operator): Report {
+export function makeReport(plan: InitPlan, operator: Operator): Report {
   const { kind, nameservice, storage, conf, old, site } = plan
   const { nameNodes, journalNodes, servers, workers } = plan
   const { account, confDirectory } = site.installation
@@ -40,7 +40,7 @@ export function makeReport(plan: Plan, operator: Operator): Report {
   }
 }
 
-const NOTES: readonly ((plan: Plan) => string | false | undefined)[] = [
+const NOTES: readonly ((plan: InitPlan) => string | false | undefined)[] = [
   ({ kind, oldAddress, site }) =>
     kind === 'new' &&
     oldAddress === undefined &&

@@ -2,7 +2,7 @@
 import { shellWord } from '@baton/runtime'
 import { isKerberosOn } from '@baton/hadoop'
 import { nameNodeLogin } from './kerberos.ts'
-import type { Plan } from './plan.ts'
+import type { InitPlan } from './plan.ts'
 
 /** The folder for all further hosts with DataNodes or clients. */
 export const OTHER_HOSTS_FOLDER = 'others'
@@ -27,7 +27,7 @@ export interface Operator {
   readonly isRoot: boolean
 }
 
-export function listSteps(plan: Plan, { directory, isRoot }: Operator): Steps {
+export function listSteps(plan: InitPlan, { directory, isRoot }: Operator): Steps {
   const [first, second] = plan.nameNodes
   const all = [...plan.hosts, ...plan.workers]
   const folderOf = (host: string): string => (plan.hosts.includes(host) ? host : OTHER_HOSTS_FOLDER)
@@ -101,7 +101,7 @@ export function listSteps(plan: Plan, { directory, isRoot }: Operator): Steps {
 
 /** Returns the steps of one folder's script, each with the sentence that it prints at its end. */
 export function nextSteps(
-  { kind }: Plan,
+  { kind }: InitPlan,
   { steps, wayBack }: Steps,
   folder: string,
 ): ReadonlyMap<string, string> {

@@ -3,7 +3,7 @@ import { batonCmd, cmd, withSudo } from '@baton/runtime'
 import type { Found } from '../../findings.ts'
 import { evidenceOf, hostOf, isDown, isRefused, isUnresolved, portOf } from '../../facts/answers.ts'
 import { commandForLog, commandOn, logCommand, type Setup } from './commands.ts'
-import type { Member } from '../evidence/evidence.ts'
+import type { AnswerAt } from '../evidence/evidence.ts'
 import type { Answer, Daemon, NameserviceFacts } from '../../facts/facts.ts'
 import { adviseOnProcess } from './local-causes.ts'
 import { podOf } from '../evidence/pod-names.ts'
@@ -78,7 +78,7 @@ export function adviseInsteadOfStart(
  */
 export function explainUnresolved(
   { slowLookups = [], kubernetes }: NameserviceFacts,
-  members: readonly Member[],
+  members: readonly AnswerAt[],
 ): Pick<Found, 'why' | 'remedy'> | undefined {
   if (kubernetes !== undefined || slowLookups.some(({ hasFailed }) => hasFailed)) return undefined
   const names = [...new Set(members.map(({ address }) => hostOf(address)))]

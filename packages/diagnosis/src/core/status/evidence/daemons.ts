@@ -23,7 +23,7 @@ export interface AskedDaemon {
 }
 
 /** The facts and the status of a nameservice both say where its NameNodes are. */
-interface Places {
+interface NameNodeAddresses {
   readonly nameservice: string
   readonly nameNodes: readonly { readonly id: string; readonly address: string }[]
 }
@@ -35,17 +35,17 @@ export interface LocalPort extends Pick<AskedDaemon, 'daemon' | 'address'> {
 
 /** Adds the nameservice and the host to the subjects of a finding, and names them in `about`. */
 export function locate<const F extends About>(
-  places: Places,
+  places: NameNodeAddresses,
   found: F,
 ): Omit<F, 'subjects'> & Named {
   return { ...found, ...named(found.subjects.map(one => toSubject(places, one))) }
 }
 
-export function toSubject(places: Places, { kind, id }: SubjectRef): Subject {
+export function toSubject(places: NameNodeAddresses, { kind, id }: SubjectRef): Subject {
   return { nameservice: places.nameservice, kind, id, host: findHostOf(places, { kind, id }) }
 }
 
-function findHostOf({ nameNodes }: Places, { kind, id }: SubjectRef): string | null {
+function findHostOf({ nameNodes }: NameNodeAddresses, { kind, id }: SubjectRef): string | null {
   if (id === null || kind === 'host') return id
   if (kind === 'journalnode' || kind === 'server') return hostOf(id)
   const node = isAtNameNode({ kind, id }) ? nameNodes.find(one => one.id === id) : undefined

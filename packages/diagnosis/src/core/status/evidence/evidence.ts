@@ -12,7 +12,7 @@ import type {
   NameserviceFacts,
 } from '../../facts/facts.ts'
 
-export interface Member {
+export interface AnswerAt {
   readonly address: string
   readonly answer: Answer<unknown>
 }
@@ -20,7 +20,7 @@ export interface Member {
 type Members = Pick<NameserviceFacts, 'nameNodes' | 'coordinationServers' | 'journalNodes'>
 
 /** Returns the addresses and answers of all NameNodes, controllers, servers and JournalNodes. */
-export function listMembers(facts: Members): readonly Member[] {
+export function listMembers(facts: Members): readonly AnswerAt[] {
   const { nameNodes, coordinationServers, journalNodes = [] } = facts
   return [
     ...nameNodes.flatMap(({ address, status, controller }) => [
@@ -38,7 +38,7 @@ export function withEvidence(facts: NameserviceFacts): NameserviceFacts {
     answer.kind === 'silent'
       ? { ...answer, evidence: collectEvidence(facts, { address, answer }, known) }
       : answer
-  const annotate = <T extends Member>(member: T): T => ({
+  const annotate = <T extends AnswerAt>(member: T): T => ({
     ...member,
     answer: weigh(member.address, member.answer),
   })
@@ -64,7 +64,7 @@ function askWitnesses(node: NameNodeFacts): Evidence['conclusion'] {
 
 function collectEvidence(
   facts: NameserviceFacts,
-  { address, answer }: Member,
+  { address, answer }: AnswerAt,
   known: Evidence['conclusion'],
 ): Evidence {
   const host = findHost(facts, address)

@@ -57,7 +57,7 @@ export function findForeignNameNodes(facts: NameserviceFacts): readonly ForeignN
 }
 
 /** What the files of this host say about the places of the NameNodes of one nameservice. */
-export interface Places {
+export interface NameNodeHosts {
   readonly nameNodes: readonly Pick<NameNodeFacts, 'id' | 'host'>[]
   readonly hosts?: readonly HostFacts[]
   readonly ownId?: string | undefined
@@ -65,12 +65,12 @@ export interface Places {
 
 export const NAME_NODE_ID_KEY = 'dfs.ha.namenode.id'
 
-function isHere({ hosts = [] }: Places, name: string): boolean {
+function isHere({ hosts = [] }: NameNodeHosts, name: string): boolean {
   return hosts.some(({ names, isLocal }) => isLocal && names.includes(name))
 }
 
 /** Finds the id of another NameNode in the files of a NameNode's host, as after a copy of them. */
-export function findCopiedId(places: Places) {
+export function findCopiedId(places: NameNodeHosts) {
   const { nameNodes, ownId } = places
   const named = nameNodes.find(({ id }) => id === ownId)
   const local = nameNodes.find(({ host }) => isHere(places, host))
@@ -85,7 +85,7 @@ export function findCopiedId(places: Places) {
 }
 
 /** Finds the names that resolve to loopback here, although a NameNode runs on another host. */
-export function findLoopbackNames(places: Places) {
+export function findLoopbackNames(places: NameNodeHosts) {
   const { nameNodes, hosts = [] } = places
   // A name that does not resolve may be a misspelling in a cluster on one machine.
   const elsewhere = hosts.flatMap(one => (!one.isLocal && one.ips?.length ? one.names : []))

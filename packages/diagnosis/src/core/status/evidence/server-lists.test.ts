@@ -5,7 +5,7 @@ import { NO_ANSWER, REFUSED } from '../../facts/facts.ts'
 import { chooseConfig } from './leader-list.ts'
 import { findObstacles, listAssumptions } from '../../spare-text/verdicts.ts'
 import { listServerLists } from './server-lists.ts'
-import { viewServers } from '../../standing/server.ts'
+import { standingOfServers } from '../../standing/server.ts'
 
 const tell = value => ({ kind: 'answered', value })
 const lines = (hosts, more = '') =>
@@ -45,7 +45,7 @@ function cluster(configs, lost, isConfirmed = true) {
   const isSameHost = (one, other) => hostOf(one) === hostOf(other)
   const nameservice = {
     nameNodes: [{ id: 'nn', state: 'active' }],
-    server: viewServers(servers, ({ address }) => hostOf(address) === lost),
+    server: standingOfServers(servers, ({ address }) => hostOf(address) === lost),
     lists: listServerLists(servers, '', { isSameHost }),
   }
   return { nameservices: [nameservice], otherJournals: [] }

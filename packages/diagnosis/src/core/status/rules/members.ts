@@ -2,7 +2,7 @@
 import { batonCmd, hdfsCmd, withSudo } from '@baton/runtime'
 import { causeOf, hostOf, whyNot } from '../../facts/answers.ts'
 import { commandOn, commandTo, commandToRestart, runsJava } from '../advice/commands.ts'
-import type { Member } from '../evidence/evidence.ts'
+import type { AnswerAt } from '../evidence/evidence.ts'
 import type { Daemon } from '../../facts/facts.ts'
 import { refusesNewWriter } from '../../standing/journal-node.ts'
 import { lacksMajority } from '../../spare/majority.ts'
@@ -21,7 +21,7 @@ export function adviseNewJournal(view: View, host: string): string {
 }
 
 /** Returns the advice for a member that needs something other than a start or a restart. */
-function adviseOtherwise(view: View, daemon: Daemon, member: Member): string | undefined {
+function adviseOtherwise(view: View, daemon: Daemon, member: AnswerAt): string | undefined {
   const host = hostOf(member.address)
   const cause = causeOf(member.answer)
   if (cause === 'diskFull') return `on ${host}: free some space on its disk`
@@ -32,7 +32,7 @@ function adviseOtherwise(view: View, daemon: Daemon, member: Member): string | u
 }
 
 /** A journal may be replaced only if the other JournalNodes are a majority, and so have all edits. */
-function adviseOnUnusableJournal(view: View, { address, answer }: Member): string {
+function adviseOnUnusableJournal(view: View, { address, answer }: AnswerAt): string {
   const { journalNodes = [] } = view
   const hasCopies = !lacksMajority(journalNodes, refusesNewWriter)
   const restart = commandToRestart(view, 'journalnode', hostOf(address))
@@ -43,7 +43,7 @@ function adviseOnUnusableJournal(view: View, { address, answer }: Member): strin
   return `on ${hostOf(address)}: correct ${error}, such as a mount, a permission or a segment that was copied in. Only if a file is damaged or was restored from a backup, ${onDamage}. Then ${restart}`
 }
 
-export function adviseRecovery(view: View, daemon: Daemon, member: Member): string {
+export function adviseRecovery(view: View, daemon: Daemon, member: AnswerAt): string {
   const verb = verbFor(member.answer)
   const more = verb === 'start' ? 'if it exits again' : 'if it still does not answer'
   const command = commandOn(view, verb, daemon, hostOf(member.address))
@@ -58,12 +58,12 @@ export function adviseRecovery(view: View, daemon: Daemon, member: Member): stri
 export function adviseStarts(
   view: View,
   daemon: Daemon,
-  members: readonly Member[],
+  members: readonly AnswerAt[],
   lead: string,
   check?: string,
 ): string {
   const plain = members.filter(member => adviseOtherwise(view, daemon, member) === undefined)
-  const commandFor = ({ address, answer }: Member): string =>
+  const commandFor = ({ address, answer }: AnswerAt): string =>
     commandTo(view, verbFor(answer), daemon, hostOf(address))
   const commands = [...new Set(plain.map(commandFor))].map(command => {
     const list = plain.filter(member => commandFor(member) === command)

@@ -45,7 +45,7 @@ export interface ShownInCheck {
 /** False hides a finding, if a rule of `baton check` reports the same, or a healthy cluster has it. */
 type InCheck = false | SeverityInCheck | ShownInCheck
 
-interface Member {
+interface ReportedDaemon {
   readonly address: string
   readonly silence?: string
 }
@@ -53,8 +53,8 @@ interface Member {
 export type ChooseInCheck = (
   finding: About & { readonly severity: shared.Severity },
   status: {
-    readonly coordinationServers: readonly (Member & { readonly mode: string | null })[]
-    readonly journalNodes: readonly (Member & { readonly faults: readonly string[] })[]
+    readonly coordinationServers: readonly (ReportedDaemon & { readonly mode: string | null })[]
+    readonly journalNodes: readonly (ReportedDaemon & { readonly faults: readonly string[] })[]
   },
 ) => InCheck
 

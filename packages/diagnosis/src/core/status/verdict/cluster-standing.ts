@@ -1,10 +1,10 @@
 /** Judges each daemon of an observation, for the commands that stop a daemon or a host. */
 import { commandCompleter, OBSERVER_KEYS, promoteKeys, type Configuration } from '@baton/hadoop'
-import type { ClusterView, Nameservice } from '../../standing/standing.ts'
-import { viewJournalNodes } from '../../standing/journal-node.ts'
-import { viewNameNode } from '../../standing/name-node.ts'
+import type { ClusterStanding, NameserviceStanding } from '../../standing/standing.ts'
+import { standingOfJournalNodes } from '../../standing/journal-node.ts'
+import { standingOfNameNode } from '../../standing/name-node.ts'
 import { runsInPods } from '../evidence/pod-names.ts'
-import { viewServers } from '../../standing/server.ts'
+import { standingOfServers } from '../../standing/server.ts'
 import { allServers, reportOf, stateOf } from '../../facts/answers.ts'
 import type { Observation } from '../../facts/observation.ts'
 import { withoutForeignIds } from '../rules/foreign-election.ts'
@@ -16,8 +16,8 @@ import { findOwnLock, judgeReadiness } from './status.ts'
 export function standingOfCluster(
   { nameservices, singleNameNodes, otherJournals, mayKeepMore }: Observation,
   conf: Configuration,
-  before?: ClusterView,
-): ClusterView {
+  before?: ClusterStanding,
+): ClusterStanding {
   const earlier = (name: string) => before?.nameservices.find(one => one.name === name)
   return {
     nameservices: nameservices.map(one =>
@@ -27,7 +27,7 @@ export function standingOfCluster(
     usesKerberos: nameservices[0]?.caller?.usesKerberos === true,
     isInPods: nameservices.some(facts => runsInPods(facts)),
     otherJournals: otherJournals.map(one => {
-      return { id: one.id, writer: one.writer, members: viewJournalNodes(one) }
+      return { id: one.id, writer: one.writer, members: standingOfJournalNodes(one) }
     }),
     mayKeepMore,
   }
@@ -36,8 +36,8 @@ export function standingOfCluster(
 function standingOfNameservice(
   facts: Observation['nameservices'][number],
   conf: Configuration,
-  before: Nameservice | undefined,
-): Nameservice {
+  before: NameserviceStanding | undefined,
+): NameserviceStanding {
   const { nameservice: name, lists, addressesHere, journal, liveDataNodes } = facts
   const view = buildView(withoutForeignIds(facts))
   const isHere = ({ address }: { readonly address: string }) => addressesHere.includes(address)
@@ -50,14 +50,16 @@ function standingOfNameservice(
     const hasLock = findOwnLock(view, node) !== null
     // The view may take the health from the controller, but a stop needs the NameNode's own answer.
     const { health } = facts.nameNodes[at] ?? node
-    return viewNameNode({ ...node, health }, { isHere: isHere(node), isReady, hasLock, site })
+    return standingOfNameNode({ ...node, health }, { isHere: isHere(node), isReady, hasLock, site })
   })
   const lease = reportOf(view.nameNodes.find(node => stateOf(node) === 'active')?.controller)?.lease
   const leaseMs = lease?.marksProbes && lease.problem === '' ? lease.leaseMs : undefined
-  const journalnode = journal ? viewJournalNodes({ ...journal, leaseMs }, before?.journalnode) : []
+  const journalnode = journal
+    ? standingOfJournalNodes({ ...journal, leaseMs }, before?.journalnode)
+    : []
   const own = promoteKeys(conf, name, nameNodes[0]?.id ?? '')
   const isOnNfs = /^(?:file:)?\//.test(own.getTrimmed('dfs.namenode.shared.edits.dir') ?? '')
-  const server = viewServers(allServers(facts), isHere, describeSplit(view) !== undefined)
+  const server = standingOfServers(allServers(facts), isHere, describeSplit(view) !== undefined)
   return {
     name,
     lists,

@@ -1,11 +1,11 @@
 /** Presents the facts of the status to `core/spare`, which judges them as it judges a stop. */
 import type { UnreachedMember } from '@baton/zkfc'
 import { PARTS } from '../../standing/standing.ts'
-import type { ClusterView, Member } from '../../standing/standing.ts'
+import type { ClusterStanding, MemberStanding } from '../../standing/standing.ts'
 import type { Loss } from '../../spare/loss.ts'
 import { findObstacles, listAssumptions, type Obstacle } from '../../spare-text/verdicts.ts'
-import { viewServers } from '../../standing/server.ts'
-import { viewNameNode } from '../../standing/name-node.ts'
+import { standingOfServers } from '../../standing/server.ts'
+import { standingOfNameNode } from '../../standing/name-node.ts'
 import { holds, tally } from '../../spare/tally.ts'
 import { allJournalNodes, allServers, valueOf } from '../../facts/answers.ts'
 import { mayServe } from '../../standing/server.ts'
@@ -63,11 +63,11 @@ export function judgeHostLoss(
  * among themselves. But what blocks one port of a host often blocks all.
  */
 function withoutMembers(
-  cluster: ClusterView,
+  cluster: ClusterStanding,
   blocked: readonly UnreachedMember[],
   fault: string,
-): ClusterView {
-  const mark = (member: Member, isUnsure: boolean): Member =>
+): ClusterStanding {
+  const mark = (member: MemberStanding, isUnsure: boolean): MemberStanding =>
     blocked.some(({ address }) => address === member.address)
       ? { ...member, fault, isUnsure }
       : member
@@ -94,9 +94,9 @@ export function lacksServerQuorum(
 }
 
 /** A denial is a fact about the caller, so a member that denies it counts. A new writer needs no proof of an edit. */
-function toCluster(facts: NameserviceFacts, isHere: IsHere): ClusterView {
+function toCluster(facts: NameserviceFacts, isHere: IsHere): ClusterStanding {
   const { nameservice: name, lists = [] } = facts
-  const nameNodes = facts.nameNodes.map(node => viewNameNode(node, { isHere: isHere(node) }))
+  const nameNodes = facts.nameNodes.map(node => standingOfNameNode(node, { isHere: isHere(node) }))
   const active = facts.nameNodes.find(({ status }) => valueOf(status)?.state === 'active')
   const written = lists.find(
     list => list.party === 'namenode' && list.name === active?.id && !list.unknown,
@@ -116,10 +116,10 @@ function toServers(
   facts: NameserviceFacts,
   isHere: IsHere,
   isOut: (server: CoordinationServerFacts) => boolean,
-): readonly Member[] {
+): readonly MemberStanding[] {
   const servers = allServers(facts)
   const out = servers.filter(isOut).map(({ address }) => address)
-  return viewServers(servers, isHere).map(({ fault = 'does not serve', ...member }) =>
+  return standingOfServers(servers, isHere).map(({ fault = 'does not serve', ...member }) =>
     out.includes(member.address) ? { ...member, fault } : member,
   )
 }
