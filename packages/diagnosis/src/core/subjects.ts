@@ -60,7 +60,7 @@ export function aboutFencing(id: string): About & { readonly fencingOf: string }
   return { ...about('fencing', id), fencingOf: id }
 }
 
-export function nameSubject({ kind, id }: SubjectRef): string {
+function nameSubject({ kind, id }: SubjectRef): string {
   const { all, prefix = '' }: { all: string; prefix?: string } = NAMES[kind]
   return id === null ? all : prefix + id
 }
@@ -93,7 +93,7 @@ export function includesDaemon(whole: SubjectRef, daemon: SubjectRef): boolean {
   return whole.kind === daemon.kind && (whole.id === null || whole.id === daemon.id)
 }
 
-export function isSameSubject(one: Subject, other: Subject): boolean {
+function isSameSubject(one: Subject, other: Subject): boolean {
   return one.nameservice === other.nameservice && one.kind === other.kind && one.id === other.id
 }
 

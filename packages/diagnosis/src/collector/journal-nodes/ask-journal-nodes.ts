@@ -2,7 +2,14 @@
  * Queries the JournalNodes. Txids come from QJournalProtocol, because Hadoop's values in `/jmx` are
  * up to ten seconds old, and a JournalNode would seem to lack edits that it has.
  */
-import { QJournalProtocol, RemoteException, type IpcClient } from '@baton/hadoop'
+import {
+  QJournalProtocol,
+  RemoteException,
+  type IpcClient,
+  journalNodeBean,
+  journalNodeSoftware,
+  parseJournalBean,
+} from '@baton/hadoop'
 import type { Configuration } from '@baton/hadoop'
 import { wholeManifest, withNameService, type JournalPeers } from '@baton/journal'
 import {
@@ -14,20 +21,21 @@ import {
   type HttpAccess,
   type Software,
 } from '@baton/runtime'
-import { toAnswer, CALL_LIMITS, NotWorking } from '../answer-of.ts'
-import { askJournalBeans } from './ask-journal-beans.ts'
+import { toAnswer, CALL_LIMITS, NotWorking, NotInAnswer } from '../answer-of.ts'
 import type { JournalNodeFacts, Namespace } from '../../core/facts/facts.ts'
 import { valueOf } from '../../core/facts/answers.ts'
 import {
   agreeOnNamespaces,
   chooseNamespace,
   judgeJournalNodes,
+  type JournalBeans,
 } from '../../core/status/evidence/journal-faults.ts'
 import { faultsOf, JOURNAL_FAULTS } from '../../core/standing/journal-node.ts'
 import type {
   JournalSample,
   SampledJournalNode,
 } from '../../core/status/evidence/journal-faults.ts'
+import { askBean } from '../ask-bean.ts'
 
 export interface JournalTools {
   readonly client: IpcClient
@@ -129,4 +137,29 @@ async function askJournal(
     webUrl: url,
     beans: await toAnswer(askJournalBeans(web, url, journalId)),
   }
+}
+
+async function askJournalBeans(
+  access: HttpAccess,
+  web: string,
+  journalId: string,
+): Promise<JournalBeans> {
+  const ask = (name: string): ReturnType<typeof askBean> =>
+    askBean({ access, url: web }, journalNodeBean(name))
+  const [info, journal] = await Promise.all([ask('JournalNodeInfo'), ask(`Journal-${journalId}`)])
+  const values = parseJournalBean(journal)
+  if (!values.hasMetrics) throw new NotInAnswer('its metrics do not include LastWrittenTxId')
+  return { ...values, namespaces: namespacesIn(info), software: journalNodeSoftware(info) }
+}
+
+/** Older releases of Hadoop lack `StorageInfos` (HDFS-16461), and still older ones `ClusterIds`. */
+function namespacesIn(info: Readonly<Record<string, unknown>>): readonly Namespace[] {
+  const list = (name: string): readonly string[] => [info[name] ?? []].flat().map(String)
+  const whole = list('StorageInfos').flatMap(text => {
+    const clusterId = /ClusterId=([^,}]+)/.exec(text)?.[1]
+    const namespaceId = Number(/NamespaceId=(-?\d+)/.exec(text)?.[1] ?? 0)
+    return clusterId === undefined || namespaceId === 0 ? [] : { clusterId, namespaceId }
+  })
+  if (whole.length > 0) return whole
+  return list('ClusterIds').map(clusterId => ({ clusterId, namespaceId: undefined }))
 }
