@@ -7,7 +7,7 @@ import { temporaryDirectory } from '../../../../test/support/paths.ts'
 import { run } from '../../test/test-io.ts'
 import { AnswerCache } from '../../../diagnosis/src/collector/answer-cache.ts'
 import { askCoordinationServer } from '../../../diagnosis/src/collector/servers/ask-coordination-server.ts'
-import { EnsembleComparison } from '../../../diagnosis/src/collector/servers/ensemble-comparison.ts'
+import { isForeignServer } from '../../../diagnosis/src/collector/servers/ensemble-comparison.ts'
 import { TestEnsemble } from '../../../demo/src/node/testing/test-ensemble.ts'
 
 const { path: root, remove } = temporaryDirectory('one-ensemble')
@@ -65,11 +65,7 @@ test.each([
 test('a server that only the server lines name counts only if it follows the same leader', async () => {
   const runtime = createNodeRuntime()
   const ask = port => askCoordinationServer(runtime, { host: '127.0.0.1', port })
-  const comparison = new EnsembleComparison(
-    runtime,
-    { quorum: '', auth: [] },
-    new AnswerCache(runtime.clock),
-  )
-  const isForeign = async port => comparison.isForeign(await ask(port), await ask(ports.a[1]))
+  const tools = { runtime, access: { quorum: '', auth: [] }, cache: new AnswerCache(runtime.clock) }
+  const isForeign = async port => isForeignServer(tools, await ask(port), await ask(ports.a[1]))
   expect([await isForeign(ports.a[0]), await isForeign(ports.b[1])]).toEqual([false, true])
 })

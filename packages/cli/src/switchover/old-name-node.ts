@@ -14,7 +14,7 @@ export interface OldNameNode {
   readonly needsFencing?: true | undefined
 }
 
-export interface Observation {
+export interface StepDownSigns {
   /** What speaks against a step-down, such as "it has been restarted". */
   readonly signOfFencing?: string
   /** Why the NameNode's state is unknown, if that is no sign of fencing. */
@@ -26,7 +26,7 @@ export async function observeOldNameNode(
   watch: Pick<Tools['watch'], 'poll' | 'askStartTime'>,
   { id, startedAtMs, needsFencing }: OldNameNode,
   { status: first, error }: MoveResult,
-): Promise<Observation> {
+): Promise<StepDownSigns> {
   const find = ({ nameNodes }: NameserviceStatus) => nameNodes.find(node => node.id === id)
   let node = find(first)
   for (let count = 1; node?.state === null && count < POLLS_MAX; count++) {

@@ -39,7 +39,7 @@ import { moveRole } from '../shared/switchover/move-role.ts'
 import { fetchAllEvents, isActive, withTools, type Tools } from '../shared/switchover/tools.ts'
 import { printWarnings } from '../shared/io/cli-io.ts'
 import { CatchUp, describeWait, type WaitResult } from './catch-up.ts'
-import { observeOldNameNode, type Observation } from './old-name-node.ts'
+import { observeOldNameNode, type StepDownSigns } from './old-name-node.ts'
 
 interface Options extends Overrides {
   readonly ns?: string
@@ -97,7 +97,7 @@ interface SwitchoverPlan extends Preflight {
 }
 
 /** The result of a switchover. */
-interface Outcome extends Observation {
+interface Outcome extends StepDownSigns {
   readonly isDone: boolean
   readonly error?: string
   /** How long no NameNode was active. */
@@ -280,7 +280,7 @@ class Switchover {
       })
       return undefined
     }
-    const observe = (): Promise<Observation> => observeOldNameNode(watch, old, { error, status })
+    const observe = (): Promise<StepDownSigns> => observeOldNameNode(watch, old, { error, status })
     if (error !== undefined) return { isDone: false, error, status, ...(await observe()) }
     const nodes = { [nameservice]: getNameNodeIds(conf, nameservice) }
     // Find this switchover in the controllers' event history, to report its outage and any fencing.

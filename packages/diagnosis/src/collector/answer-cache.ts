@@ -1,5 +1,5 @@
 /**
- * The only place where one poll uses what an earlier one has read. The first poll of a watch finds
+ * Lets a poll use what an earlier one has read. The first poll of a watch finds
  * nothing here, so a command that must not act on an old answer creates a new watch.
  */
 import type { BeanAnswer, BeanQuery } from '@baton/hadoop'

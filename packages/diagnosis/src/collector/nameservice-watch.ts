@@ -73,12 +73,12 @@ import { lastActiveReader } from './name-nodes/last-active.ts'
 import { LoadSpeeds } from './name-nodes/load-speeds.ts'
 import { readListeners } from './hosts/local-listeners.ts'
 import { areBeyondDoubt, NamespaceReader } from './name-nodes/namespace-reader.ts'
-import { PartyLists } from './party-lists.ts'
+import { askPartyLists } from './party-lists.ts'
 import { withPlacement } from './hosts/placement.ts'
 import { isSuperuserAt, RemoteStalls } from './name-nodes/remote-stalls.ts'
 import type { ServerSessions } from './servers/server-sessions.ts'
 import { groupByHost, withoutRepeatedAnswers } from './hosts/shared-hosts.ts'
-import { StandbyComparison } from './name-nodes/standby-comparison.ts'
+import { addDifferences } from './name-nodes/standby-comparison.ts'
 import { AnswerCache } from './answer-cache.ts'
 import { readOwnId } from '../core/check/identity-rules.ts'
 import { runsJava } from '../core/status/advice/commands.ts'
@@ -98,7 +98,7 @@ import {
   valueOf,
 } from '../core/facts/answers.ts'
 
-export interface NameserviceWatchOptions {
+interface NameserviceWatchOptions {
   readonly runtime: Runtime
   readonly conf: Configuration
   readonly nameservice: string
@@ -159,8 +159,6 @@ export class NameserviceWatch {
   #isClosed = false
   readonly #coordination: Coordination | undefined
   readonly #journal: JournalPeers | undefined
-  readonly #comparison: StandbyComparison
-  readonly #lists: PartyLists
   readonly #speeds: LoadSpeeds
   readonly #namespaces: readonly NamespaceReader[]
   /** The facts of the latest poll that has found a problem. */
@@ -191,12 +189,6 @@ export class NameserviceWatch {
     this.#tools = { client, clock: runtime.clock, web, cache }
     const recent = options.reusesBeans ? { read: cache.reuseBean.bind(cache) } : undefined
     this.#pollTools = { ...this.#tools, web: { ...web, recent } }
-    const targets = nameNodes.map(({ target }) => target)
-    this.#comparison = new StandbyComparison(this.#tools, targets[0]?.conf ?? options.conf)
-    this.#lists = new PartyLists(this.#pollTools, {
-      runtime,
-      localAddresses: options.localAddresses,
-    })
     this.#speeds = new LoadSpeeds(this.#tools)
     this.#namespaces = nameNodes.map(
       ({ target, isLocal }) =>
@@ -264,6 +256,7 @@ export class NameserviceWatch {
     const { runtime, nameservice, conf, user, caller, command } = this.#options
     const { clock } = runtime
     const { cache } = this.#tools
+    const ownConf = this.#nameNodes[0]?.target.conf ?? conf
     const askedNameNodes = this.#askNameNodes()
     const askNamespaces = async (isInDoubt: boolean) => {
       const nodes = await askedNameNodes
@@ -273,7 +266,7 @@ export class NameserviceWatch {
     const writer = { askNamespaces, isActive: askedNameNodes.then(nodes => nodes.some(isActive)) }
     const [nameNodes, coordination, journalNodes] = await Promise.all([
       askedNameNodes
-        .then(nodes => this.#comparison.addTo(nodes))
+        .then(nodes => addDifferences({ ...this.#tools, conf: ownConf }, nodes))
         .then(nodes => this.#speeds.addTo(nodes)),
       askCoordination(this.#coordination, runtime, cache),
       // Querying the JournalNodes can be slow, because those that seem to lag are queried twice. So
@@ -471,7 +464,8 @@ export class NameserviceWatch {
     const journalnode = journalNodes.map(({ address }) => address)
     const server = [...coordinationServers, ...furtherServers].map(({ address }) => address)
     const configured = this.#coordination?.servers.map(formatAddress) ?? []
-    const told = await this.#lists.read(nameNodes, {
+    const { runtime, localAddresses } = this.#options
+    const told = await askPartyLists({ ...this.#pollTools, runtime, localAddresses }, nameNodes, {
       configured: { journalnode, server: configured },
       asked: { journalnode, server },
       sharedNames: facts.sharedNames ?? {},

@@ -1,7 +1,7 @@
 import { Simulation } from '@baton/simulation'
 import { expect, test } from 'vitest'
 import { AnswerCache } from './answer-cache.ts'
-import { PartyLists } from './party-lists.ts'
+import { askPartyLists } from './party-lists.ts'
 
 const tell = value => ({ kind: 'answered', value })
 const asked = { journalnode: ['h1:8485', 'h2:8485'], server: ['h1:2181', 'h2:2181'] }
@@ -18,9 +18,12 @@ async function read(reportWith, { known = {}, lastTxid = FORBIDDEN } = {}) {
   }
   const results = []
   sim.host('h1').spawn('status', async runtime => {
-    const tools = { cache: new AnswerCache(runtime.clock) }
-    const lists = new PartyLists(tools, { runtime, localAddresses: [sim.host('h1').ip] })
-    results.push(await lists.read([node], { asked, configured: asked, ...known }))
+    const tools = {
+      cache: new AnswerCache(runtime.clock),
+      runtime,
+      localAddresses: [sim.host('h1').ip],
+    }
+    results.push(await askPartyLists(tools, [node], { asked, configured: asked, ...known }))
   })
   await sim.runUntil(() => results.length > 0)
   return results[0]

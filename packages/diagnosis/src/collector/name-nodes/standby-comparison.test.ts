@@ -4,7 +4,7 @@ import { Configuration } from '@baton/hadoop'
 import { createNodeRuntime } from '@baton/runtime/node'
 import { expect, onTestFinished, test } from 'vitest'
 import { AnswerCache } from '../answer-cache.ts'
-import { StandbyComparison } from './standby-comparison.ts'
+import { addDifferences } from './standby-comparison.ts'
 
 const { network } = createNodeRuntime()
 /** No request times out, and the comparison's own pause ends at once. */
@@ -46,7 +46,7 @@ test.each([
   'a DataNode that a standby lacks after %i s, with the safe mode "%s", counts as %s',
   async (uptimeSeconds, safeMode, kind) => {
     const tools = { clock, web: { clock: stopped, network }, cache: new AnswerCache(stopped) }
-    const [, standby] = await new StandbyComparison(tools, Configuration.fromEntries([])).addTo([
+    const [, standby] = await addDifferences({ ...tools, conf: Configuration.fromEntries([]) }, [
       await nameNode('active', { 'forgotten:9866': { lastContact: 1 } }, uptimeSeconds),
       await nameNode('standby', {}, uptimeSeconds, safeMode),
     ])
@@ -65,7 +65,7 @@ test.each([
   const dataNodes = Object.fromEntries(
     states.map((adminState, n) => [`dn${n}:9866`, { lastContact: 1, adminState }]),
   )
-  const [active] = await new StandbyComparison(tools, Configuration.fromEntries([])).addTo([
+  const [active] = await addDifferences({ ...tools, conf: Configuration.fromEntries([]) }, [
     await nameNode('active', dataNodes, 60),
     await nameNode('standby', dataNodes, 60),
   ])

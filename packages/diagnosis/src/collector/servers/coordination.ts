@@ -22,7 +22,7 @@ import { changedEnsemble } from './changed-ensemble.ts'
 import { readElectionConfig } from './election-config.ts'
 import { ElectionWatch, membersIn } from './election-watch.ts'
 import { findDifferingTrees, type TreeTools } from './compare-trees.ts'
-import { EnsembleComparison } from './ensemble-comparison.ts'
+import { compareServers, isForeignServer, type ComparisonTools } from './ensemble-comparison.ts'
 import type { AnswerCache } from '../answer-cache.ts'
 import {
   collectServerLists,
@@ -63,7 +63,7 @@ export interface Coordination {
   readonly deleteBreadcrumbCommand?: string
   /** Returns the principals of the servers at which the user's Kerberos tickets are used. */
   readonly findPrincipals?: () => Promise<readonly ServiceNames[]>
-  readonly ensemble?: EnsembleComparison
+  readonly ensemble?: ComparisonTools
   readonly trees?: TreeTools
   readonly names: SharedNames
   readonly sessions?: Pick<ServerSessions, 'ask' | 'forget'>
@@ -104,7 +104,7 @@ export async function openCoordination(
         : cmd`baton zkcli -server ${config.quorum.replaceAll(/\s/g, '')} delete ${config.parentPath}/ActiveBreadCrumb`,
       tls: config.tls,
       findPrincipals,
-      ensemble: new EnsembleComparison(names.runtime, withLogin, cache),
+      ensemble: { runtime: names.runtime, access: withLogin, cache },
       trees: {
         runtime: withTls(names.runtime, config.tls),
         sessionAt: address => sessions.at(address),
@@ -183,14 +183,14 @@ export async function askCoordination(
   // first, because each new session changes the zxids.
   const comparison = election.kind === 'answered' ? coordination.ensemble : undefined
   const ensemble: EnsembleFacts = comparison
-    ? await cache.orLast('ensemble', comparison.compare(listed))
+    ? await cache.orLast('ensemble', compareServers(comparison, listed))
     : { listed }
   const configured = await Promise.all(listed.map(async one => (one.own ? one : addList(one))))
   const member = ensemble.gap === undefined ? listed.find(isServing) : undefined
   // Another ensemble's server may have got an address that only the server lines name.
   const ask = async (address: Address): Promise<CoordinationServerFacts> => {
     const server = await askState(address)
-    const isForeign = member && (await comparison?.isForeign(server, member))
+    const isForeign = member && comparison && (await isForeignServer(comparison, server, member))
     return addList(isForeign ? { address: server.address, answer: FOREIGN } : server)
   }
   // The session of the election reaches any server, but the report must not alternate between lists.

@@ -6,7 +6,6 @@ export type {
   NameserviceStanding,
   Part,
 } from '../standing/standing.ts'
-export type { MemberList } from '../facts/member-list.ts'
 export { judgeTestFence, type FenceScope, type FenceVerdict } from './fence-text.ts'
 export { UPGRADING } from './reason-text.ts'
 export { findObstacles, judgeStop, listAssumptions } from './verdicts.ts'

@@ -1,4 +1,5 @@
 /** Tells by their names which members run outside Kubernetes, and so share no node with a pod. */
+import { hostOf } from '../facts/answers.ts'
 import type { MemberStanding } from '../standing/standing.ts'
 
 /** The forms of the names of Services and pods, also as the search path of a pod completes them. */
@@ -10,7 +11,7 @@ const DEDICATED_HOST = /^(?:zk|zoo|zookeeper|jn|journal|journalnode)-?\d*\./i
 
 /** True if all members have the names of hosts that are no pod, no Service and no node. */
 export function isExternal(members: readonly MemberStanding[] = []): boolean {
-  const hosts = members.map(({ address }) => address.replace(/:\d+$/, ''))
+  const hosts = members.map(({ address }) => hostOf(address))
   return hosts.length > 0 && hosts.every(isOutsideKubernetes)
 }
 

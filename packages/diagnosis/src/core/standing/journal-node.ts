@@ -123,7 +123,6 @@ function findOwnFault({ called, metrics }: JournalSeat): Objection | undefined {
   const fault = called && findJournalFault(called)
   if (called === undefined || fault === undefined) return undefined
   if (fault === 'missing') return { fault: 'is not formatted' }
-  // The next segment ends every fault that a new writer would overcome, apart from a newer epoch.
   const isJoining = faultsOf(called).every(one =>
     ['leftSegment', 'restarted', 'outOfSync'].includes(one),
   )

@@ -1,4 +1,4 @@
-/** Rules for the JournalNodes. `journal-faults.ts` decides which of them count for a majority. */
+/** Rules for the JournalNodes. `standing/journal-node.ts` decides which of them count for a majority. */
 import { batonCmd, batonCmdOnOne, cmd, hdfsCmd } from '@baton/runtime'
 import { about, isAbout } from '../../subjects.ts'
 import {
