@@ -6,7 +6,7 @@
  * After a `sync`, a server has every zxid that its ensemble had before. So each of two servers must
  * reach the zxid of the other.
  */
-import { orAbsent, ZooKeeperError, type ZooKeeper } from '@baton/client'
+import { ZooKeeperError, type ZooKeeper } from '@baton/client'
 import { sleep, type Clock } from '@baton/runtime'
 import { orError } from './or-error.ts'
 
@@ -64,7 +64,11 @@ export async function compareLeaders(
 }
 
 export async function readZxidAfterSync(zk: ZooKeeper, timeoutMs: number): Promise<number> {
-  // A server answers the requests of a session in their order. ZooKeeper 3.4 lacks that znode.
-  await Promise.all([zk.sync('/', { timeoutMs }), orAbsent(zk.getConfig({ timeoutMs }))])
+  // A server answers the requests of a session in their order. A refusal carries its zxid too.
+  const [, read] = await Promise.all([
+    zk.sync('/', { timeoutMs }),
+    orError(zk.getConfig({ timeoutMs })),
+  ])
+  if (read instanceof ZooKeeperError && !['noNode', 'noAuth'].includes(read.codeName)) throw read
   return zk.lastZxidSeen
 }
