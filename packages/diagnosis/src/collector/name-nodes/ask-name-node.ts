@@ -85,7 +85,7 @@ export function askIsManual(
   { ref, web: url }: HaServiceTarget,
 ): Promise<boolean | undefined> {
   const ask = () => fetchIsManual({ access: web, url }, ref)
-  const read = async () => (await cache.reuse('isManual', url, ask)) && ask()
+  const read = async () => (await cache.reuse('isManual', ref.namenodeId, ask)) && ask()
   return cache.orLast(`failover at ${url}`, read())
 }
 
