@@ -2,35 +2,25 @@
  * Queries the running daemons at the addresses in a host's configuration. `baton check` then
  * compares their answers with the configuration files.
  */
-import { askWord, parseConnectString, withTls, ZooKeeper, ZooKeeperError } from '@baton/client'
-import { readElectionConfig, type NameserviceWatch } from '@baton/diagnosis/status'
-import { isKerberosOn, requireOffered } from '@baton/hadoop'
+import { parseConnectString, withTls } from '@baton/client'
 import {
-  batonCmd,
-  formatAddress,
-  parentDirectory,
-  type Address,
-  type Runtime,
-} from '@baton/runtime'
-import { withTicketLogin, zooKeeperAccess } from '@baton/zkfc'
-import type { ZkfcConfig } from '@baton/zkfc'
+  askForOpenZnodes,
+  askServerSettings,
+  listFormattedNameservices,
+  readElectionConfig,
+  type NameserviceWatch,
+} from '@baton/diagnosis/status'
+import { isKerberosOn, requireOffered } from '@baton/hadoop'
+import { batonCmd } from '@baton/runtime'
+import { withTicketLogin } from '@baton/zkfc'
 import { LogQuoter } from '@baton/host/logs/log-quoter'
 import { read } from '@baton/host/access/readable-files'
 import { resolveHosts } from '@baton/host/resources/resolve-hosts'
-import {
-  nameNodesOf,
-  parseServerLine,
-  type Running,
-  type RunningServer,
-  type Site,
-} from '@baton/diagnosis/check'
+import { nameNodesOf, parseServerLine, type Running, type Site } from '@baton/diagnosis/check'
 import { askClocks } from '@baton/diagnosis/node/ask-clocks'
 import type { Login } from '../shared/cluster/command-login.ts'
 import type { CliIo } from '../shared/io/cli-io.ts'
 import { queryStatuses, withWatches } from '../shared/cluster/watches.ts'
-import { askForOpenZnodes } from './open-znodes.ts'
-
-const ANSWER_WITHIN_MS = 2_000
 
 /**
  * Queries all daemons in parallel. Rejects with `ConfigurationError` if their addresses are not
@@ -48,10 +38,12 @@ export async function askRunning(io: CliIo, site: Site): Promise<Running> {
       queryStatuses(watches, { isPatient: true, mayDump: false }).then(found =>
         new LogQuoter(io, conf).quoteAll(watches, found),
       ),
-      Promise.all(servers.map(address => askServer(withTls(runtime, config?.tls), address))),
+      Promise.all(
+        servers.map(address => askServerSettings(withTls(runtime, config?.tls), address)),
+      ),
       askClocks(runtime, conf, credential),
       config &&
-        listNameservices(
+        listFormattedNameservices(
           runtime,
           isKerberosOn(conf) ? withTicketLogin(config, credential) : config,
         ),
@@ -70,39 +62,5 @@ export async function askRunning(io: CliIo, site: Site): Promise<Running> {
     nameservices,
     openZnodes,
     log4j: await read(`${site.directory}/log4j.properties`),
-  }
-}
-
-/**
- * Reads a ZooKeeper server's settings with the four-letter command `conf`. Returns an empty list if
- * the server gives no such answer, for example because `conf` is not in its whitelist.
- */
-async function askServer(runtime: Runtime, address: Address): Promise<readonly RunningServer[]> {
-  const answer = await askWord(runtime, address, 'conf')
-  if (answer.kind !== 'text') return []
-  const values = new Map(
-    answer.text.split('\n').flatMap(line => {
-      const [, key, value = ''] = /^([\w.]+)=(.*)$/.exec(line) ?? []
-      return key === undefined ? [] : [[key, value]]
-    }),
-  )
-  return values.has('serverId') ? [{ address: formatAddress(address), values }] : []
-}
-
-/** Lists the nameservices that have a znode. Returns undefined if the servers do not tell. */
-async function listNameservices(
-  runtime: Runtime,
-  config: ZkfcConfig,
-): Promise<readonly string[] | undefined> {
-  const zookeeper = new ZooKeeper({ runtime, ...zooKeeperAccess(config) })
-  try {
-    const above = parentDirectory(config.parentPath)
-    return (await zookeeper.getChildren(above, { timeoutMs: ANSWER_WITHIN_MS })).children
-  } catch (error) {
-    // The status reports a missing, protected or unreachable znode.
-    if (error instanceof ZooKeeperError) return undefined
-    throw error
-  } finally {
-    await zookeeper.close()
   }
 }

@@ -1,19 +1,18 @@
 /** Reads the ACLs of the election's znodes for `baton check`. */
-import { ZooKeeper, ZooKeeperError } from '@baton/client'
-import { nameNodesOf, type OpenZnode } from '@baton/diagnosis/check'
-import { readElectionConfig } from '@baton/diagnosis/status'
-import { ConfigurationError, type Configuration } from '@baton/hadoop'
-import { Perms, type ACL } from '@baton/jute'
+import { Perms, ZooKeeper, ZooKeeperError, type ACL } from '@baton/client'
+import { ConfigurationError, type Configuration, type InitiatorCredential } from '@baton/hadoop'
 import type { Runtime } from '@baton/runtime'
 import { withTicketLogin, zooKeeperAccess, type ZkfcConfig } from '@baton/zkfc'
-import type { Login } from '../shared/cluster/command-login.ts'
+import type { OpenZnode } from '../../core/check/facts.ts'
+import { nameNodesOf } from '../../core/check/name-nodes.ts'
+import { readElectionConfig } from './election-config.ts'
 
 const LIMIT = { timeoutMs: 2_000 }
 
 export async function askForOpenZnodes(
   runtime: Runtime,
   conf: Configuration,
-  credential: Login['credential'],
+  credential: InitiatorCredential,
 ): Promise<readonly OpenZnode[]> {
   const views = new Map(nameNodesOf(conf).map(node => [node.nameserviceId, node.conf]))
   const found = [...views].map(async ([nameservice, own]) => {
