@@ -5,15 +5,11 @@
  * own `.proto` files declare.
  */
 import { messageOf } from '@baton/runtime'
-import { create, fromBinary, isFieldSet, ScalarType, toBinary } from '@bufbuild/protobuf'
-import type { DescField, DescMessage, MessageInitShape, MessageShape } from '@bufbuild/protobuf'
-import {
-  BinaryReader,
-  configureTextEncoding,
-  getTextEncoding,
-  WireType,
-} from '@bufbuild/protobuf/wire'
+import { create, fromBinary, isFieldSet, toBinary } from '@bufbuild/protobuf'
+import type { DescMessage, MessageInitShape, MessageShape } from '@bufbuild/protobuf'
+import { configureTextEncoding, getTextEncoding } from '@bufbuild/protobuf/wire'
 import { FeatureSet_FieldPresence } from '@bufbuild/protobuf/wkt'
+import { knownFields } from './known-fields.ts'
 
 /**
  * This error is thrown if data from a peer or a znode is not a valid message of the expected type.
@@ -29,7 +25,6 @@ const DECODER = new TextDecoder('utf-8', { ignoreBOM: true })
  */
 configureTextEncoding({ ...getTextEncoding(), decodeUtf8: bytes => DECODER.decode(bytes) })
 
-const READ_OPTIONS = { readUnknownFields: false }
 const WRITE_OPTIONS = { writeUnknownFields: false }
 
 export function encodeMessage<Desc extends DescMessage>(
@@ -46,8 +41,7 @@ export function decodeMessage<Desc extends DescMessage>(
 ): MessageShape<Desc> {
   let message: MessageShape<Desc>
   try {
-    message = fromBinary(schema, bytes, READ_OPTIONS)
-    checkFields(schema, new BinaryReader(bytes), bytes.length)
+    message = fromBinary(schema, knownFields(schema, bytes))
   } catch (cause) {
     const reason = messageOf(cause)
     throw new ProtocolError(`not a valid ${schema.name} message: ${reason}`, { cause })
@@ -57,33 +51,6 @@ export function decodeMessage<Desc extends DescMessage>(
     throw new ProtocolError(`Message missing required fields: ${missing.join(', ')}`)
   }
   return message
-}
-
-/**
- * Checks the wire type and the length of every field in an encoded message. The protobuf library
- * does not check wire types, and it can read past the end of a nested message. Without this
- * function, it would return wrong values for a corrupt message instead of failing.
- */
-function checkFields({ name, fields }: DescMessage, reader: BinaryReader, end: number): void {
-  while (reader.pos < end) {
-    const [number, wireType] = reader.tag()
-    const field = fields.find(one => one.number === number)
-    if (field !== undefined && wireType !== wireTypeOf(field)) {
-      throw new RangeError(`${field.localName} has the unexpected wire type ${wireType}`)
-    }
-    if (field?.message === undefined) reader.skip(wireType, number)
-    else {
-      const length = reader.uint32()
-      checkFields(field.message, reader, reader.pos + length)
-    }
-  }
-  if (reader.pos > end) throw new RangeError(`${name} ends in the middle of a field`)
-}
-
-/** Returns the wire type of a field. It covers only the field types that our messages use. */
-function wireTypeOf({ message, scalar }: DescField): WireType {
-  const isText = scalar === ScalarType.STRING || scalar === ScalarType.BYTES
-  return isText || message !== undefined ? WireType.LengthDelimited : WireType.Varint
 }
 
 /**
