@@ -320,6 +320,14 @@ describe('XInclude in site files', () => {
     expect(conf.get('b')).toBe('1')
   })
 
+  test('an include that is no regular file is refused before it is opened', async () => {
+    const files = filesDisk({ '/c/core-site.xml': configurationXml(include('pipe', fallback)) })
+    const pipe = { size: 0, isDirectory: false, isSpecial: true }
+    const disk = { ...files, stat: async path => (path === '/c/pipe' ? pipe : files.stat(path)) }
+    const request = { directory: '/c', disk, env: {}, systemProperties: {}, warn: () => {} }
+    await expect(Configuration.load(request)).rejects.toThrow(/pipe.*no regular file/)
+  })
+
   test('missing, malformed, remote and circular includes are errors', async () => {
     expect(await problemsOf({ core: include('nope.xml') })).toEqual([
       '/c/core-site.xml: include of "nope.xml": no such file, and no <fallback> is given',

@@ -154,3 +154,11 @@ test('unclosed comments in a DOCTYPE are read in linear time', { timeout: 20_000
   const doctype = `<!DOCTYPE configuration [<!NOTATION n SYSTEM "${'<!--'.repeat(400_000)}">]>`
   expect(parseXml(`${doctype}<configuration/>`).name).toBe('configuration')
 })
+
+test.each([
+  '<!NOTATION n SYSTEM "<!--">',
+  "<?note it's <!-- ?>",
+  `<!NOTATION n SYSTEM '<!ENTITY a "2">'>`,
+])('an entity can be declared after %s', before => {
+  expect(parseXml(`<!DOCTYPE c [${before}<!ENTITY a '1'>]><c>&a;</c>`).text).toBe('1')
+})

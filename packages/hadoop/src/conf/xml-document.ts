@@ -109,8 +109,12 @@ function localName(name: string): string {
   return name.slice(name.indexOf(':') + 1)
 }
 
+/**
+ * Matches the declaration of an entity. It also matches comments, processing instructions and quoted
+ * text, so that nothing inside them is taken for a declaration or for the start of a comment.
+ */
 const DECLARATION =
-  /<!--[\s\S]*?(?:-->|$)|<!ENTITY\s+(%\s+)?([^\s%]+)\s+(?:(SYSTEM|PUBLIC)|"([^"]*)"|'([^']*)')/g
+  /<!--[\s\S]*?(?:-->|$)|<\?[\s\S]*?(?:\?>|$)|"[^"]*"|'[^']*'|<!ENTITY\s+(%\s+)?([^\s%]+)\s+(?:(SYSTEM|PUBLIC)|"([^"]*)"|'([^']*)')/g
 
 /**
  * Parses the entity declarations in the DOCTYPE and adds them to `entities`. One size limit applies
