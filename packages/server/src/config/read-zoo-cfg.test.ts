@@ -34,6 +34,8 @@ test('the quorum configuration is read from a dynamic file that ZooKeeper wrote'
   await expect(readZooCfg(disk, join(directory, 'zoo.cfg'))).rejects.toThrow(
     'line 4: dynamicConfigFile=/none: no such file',
   )
+  await write('zoo.cfg', `${text}/dev/null\n`)
+  await expect(readZooCfg(disk, join(directory, 'zoo.cfg'))).rejects.toThrow('no regular file')
   await write('zoo.cfg', `${text}${list}\nserver.1=a:1:2\n`)
   await expect(readZooCfg(disk, join(directory, 'zoo.cfg'))).rejects.toThrow('not in both')
 })

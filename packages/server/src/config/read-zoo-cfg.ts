@@ -152,13 +152,16 @@ async function readServerList(
 ): Promise<OtherSettings['serverList']> {
   const line = parseProperties(text).findLast(({ key }) => key === 'dynamicConfigFile')
   if (line === undefined) return undefined
-  const beside = `${parentDirectory(file)}/${line.value.replace(/^.*\//, '')}`
-  for (const path of isCopy ? [beside, line.value] : [line.value]) {
+  const { key, value } = line
+  const refusal = (why: string): ConfigError =>
+    new ConfigError(file, [{ key, text: `line ${line.line}: ${key}=${value}: ${why}` }])
+  const beside = `${parentDirectory(file)}/${value.replace(/^.*\//, '')}`
+  for (const path of isCopy ? [beside, value] : [value]) {
+    if ((await disk.stat(path))?.isSpecial) throw refusal('it is no regular file')
     const list = await readText(disk, path)
     if (list !== undefined) return { file: path, text: list }
   }
-  const { key, value } = line
-  throw new ConfigError(file, [{ key, text: `line ${line.line}: ${key}=${value}: no such file` }])
+  throw refusal('no such file')
 }
 
 /** Returns the text of a file, or undefined if the file does not exist. */
