@@ -114,6 +114,18 @@ test('a backup fails if it cannot be read back', async () => {
   expect([...disk.files.keys()].filter(name => name.startsWith('/backup'))).toEqual([])
 })
 
+test.each([
+  ['the number of sessions', 16, /checksum does not match/],
+  ['the number of ACLs', 20, /checksum does not match/],
+  ['the header', 0, /magic/],
+])('a backup is refused before it is decoded if %s is damaged', async (_, at, why) => {
+  const { disk } = await served()
+  const state = { ...(await readHistory(disk, FILES)), sessions: new Map() }
+  const { path } = await writeBackup(disk, '/backup', state, 'none')
+  disk.get(path)[at] = 0x7f
+  await expect(readSnapshotAlone(disk, path)).rejects.toThrow(why)
+})
+
 const INTERRUPTIONS = ['the power goes', 'the process is killed'] as const
 
 test.each(import.meta.env.MODE === 'full' ? INTERRUPTIONS : INTERRUPTIONS.slice(0, 1))(

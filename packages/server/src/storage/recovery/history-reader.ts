@@ -14,7 +14,7 @@ import { findDataFiles, logsAfter, mayFollow, missingPath } from '../files/data-
 import type { DataDirectories, DataFile } from '../files/data-files.ts'
 import { PersistenceError } from '../files/persistence-error.ts'
 import { Replay } from './replay.ts'
-import { readSnapshot } from '../snapshots/snapshot-reader.ts'
+import { readSnapshot, verifySnapshot } from '../snapshots/snapshot-reader.ts'
 import type { LoadedSnapshot } from '../snapshots/snapshot-reader.ts'
 import { timeOfTxn } from '../txn-log/txn-bytes.ts'
 import { readGrowingLog } from '../txn-log/txn-log-reader.ts'
@@ -119,6 +119,7 @@ async function readListedFiles(
 
 /** Reads a single snapshot file without any logs, such as a backup. */
 export async function readSnapshotAlone(disk: Disk, path: string): Promise<HistoryState> {
+  await verifySnapshot(disk, path)
   const name = path.slice(path.lastIndexOf('/') + 1)
   return stateOfSnapshot(await readSnapshot(disk, { name, path, zxid: 0 }, TREE), path)
 }

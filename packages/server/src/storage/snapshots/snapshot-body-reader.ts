@@ -37,6 +37,7 @@ const RECORD_BYTES_MAX = 64 * 1024 * 1024
 const SESSION_BYTES = 12
 const STAT_BYTES = 60
 const ACL_ID_BYTES = 8
+const ACL_ENTRY_BYTES_MIN = 12
 const INT_BYTES = 4
 const NOT_DONE: SnapshotBodyResult = { done: false }
 
@@ -147,6 +148,8 @@ export class SnapshotBodyReader {
     if (at + INT_BYTES > reader.end) return false
     const count = reader.view.getInt32(at)
     at += INT_BYTES
+    // Without this, a damaged count would make each new chunk scan all earlier ones again.
+    if (at + count * ACL_ENTRY_BYTES_MIN > reader.end) return false
     for (let i = 0; i < count; i++) {
       at += INT_BYTES
       for (let part = 0; part < 2; part++) {

@@ -46,18 +46,31 @@ export async function readSnapshot(
   snapshot: DataFile,
   options: DataTreeOptions,
 ): Promise<LoadedSnapshot> {
+  const loaded = await readWith(new SnapshotDecoder(options), disk, snapshot.path)
+  loaded.tree.lastProcessedZxid = snapshot.zxid
+  return loaded
+}
+
+/**
+ * Rejects with a `PersistenceError` if the file is damaged or incomplete. This needs almost no
+ * memory, whereas the decoder trusts a damaged length or count until it reaches the checksum.
+ */
+export function verifySnapshot(disk: Disk, path: string): Promise<void> {
+  return readWith(new LastSeal(), disk, path)
+}
+
+async function readWith<Result>(
+  decoder: { push(bytes: Uint8Array): void; end(): Result },
+  disk: Disk,
+  path: string,
+): Promise<Result> {
   try {
-    const decoder = new SnapshotDecoder(options)
-    await withFile(disk, snapshot.path, 'read', async file => {
+    await withFile(disk, path, 'read', async file => {
       for await (const piece of decompressed(readPieces(file))) decoder.push(piece)
     })
-    const loaded = decoder.end()
-    loaded.tree.lastProcessedZxid = snapshot.zxid
-    return loaded
+    return decoder.end()
   } catch (error) {
-    throw new PersistenceError(snapshot.path, `not a whole snapshot: ${messageOf(error)}`, {
-      cause: error,
-    })
+    throw new PersistenceError(path, `not a whole snapshot: ${messageOf(error)}`, { cause: error })
   }
 }
 
@@ -103,10 +116,7 @@ export class SnapshotDecoder {
     this.#rest = Buffer.concat([this.#rest, bytes])
     if (this.#rest.length < HEADER_BYTES) return
     const header = this.#rest.subarray(0, HEADER_BYTES)
-    const { magic, version } = FileHeader.read(new Reader(header))
-    if (magic !== SNAPSHOT_MAGIC || version !== SNAPSHOT_VERSION) {
-      throw new JuteError(`magic 0x${(magic >>> 0).toString(16)}, version ${version}`)
-    }
+    checkHeader(header)
     this.#hasHeader = true
     this.#seals.add(header)
     this.#pushBody(this.#rest.subarray(HEADER_BYTES))
@@ -148,6 +158,39 @@ export class SnapshotDecoder {
     if (reader.remaining > 0)
       throw new JuteError(`${reader.remaining} unexpected bytes follow the last checksum`)
     return { tree, sessions, digest, endZxid }
+  }
+}
+
+function checkHeader(header: Buffer): void {
+  const { magic, version } = FileHeader.read(new Reader(header))
+  if (magic !== SNAPSHOT_MAGIC || version !== SNAPSHOT_VERSION) {
+    throw new JuteError(`magic 0x${(magic >>> 0).toString(16)}, version ${version}`)
+  }
+}
+
+/** Verifies only the header of a snapshot and its last checksum, which covers all other bytes. */
+class LastSeal {
+  readonly #seals = new Seals()
+  /** The bytes that are not summed yet: the incomplete header, or the newest bytes. */
+  #rest: Buffer = Buffer.alloc(0)
+  #hasHeader = false
+
+  push(bytes: Uint8Array): void {
+    this.#rest = Buffer.concat([this.#rest, bytes])
+    if (!this.#hasHeader) {
+      if (this.#rest.length < HEADER_BYTES) return
+      checkHeader(this.#rest)
+      this.#hasHeader = true
+    }
+    this.#seals.add(this.#rest.subarray(0, -SEAL_BYTES))
+    this.#rest = this.#rest.subarray(-SEAL_BYTES)
+  }
+
+  end(): void {
+    if (!this.#hasHeader || !LAST_BYTES.equals(this.#rest.subarray(-LAST_BYTES.length))) {
+      throw new JuteError('it ends too early, or other bytes follow its end')
+    }
+    this.#seals.check(new Reader(this.#rest))
   }
 }
 
