@@ -27,6 +27,11 @@ export interface Clock {
    */
   readonly afterAccepts?: (run: () => void) => void
   /**
+   * The total time in which the process has waited for events. A simulation does not have it,
+   * because simulated code takes no time.
+   */
+  idleMs?(): number
+  /**
    * The time that each `TimeShare` gets in a turn, if it is not the default. Simulated code takes
    * no time, so a simulation sets this to 0 to imitate a busy process, in which every job waits.
    */

@@ -1,4 +1,5 @@
 export * from './address.ts'
+export { Admission } from './admission.ts'
 export * from './ip-literal.ts'
 export * from './assert.ts'
 export * from './phases.ts'

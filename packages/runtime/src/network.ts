@@ -142,6 +142,11 @@ export interface Connection {
    * system yet.
    */
   readonly queuedBytes: number
+  /**
+   * The number of bytes that the operating system has taken so far. It grows while the peer reads a
+   * large message, whereas `queuedBytes` may fall only at the end of that message.
+   */
+  readonly writtenBytes: number
   /** Pauses or resumes `onData`. While paused, TCP flow control slows the peer down. */
   pause(): void
   resume(): void

@@ -48,12 +48,6 @@ export function oneByOne(): <T>(task: () => Promise<T>) => Promise<T> {
   }
 }
 
-/** Returns a function that lets one of its callers go on in each turn of the event loop, in order. */
-export function oneEachTurn(clock: Pick<Clock, 'afterTurn'>): () => Promise<void> {
-  const inOrder = oneByOne()
-  return () => inOrder(() => new Promise<void>(resolve => clock.afterTurn(resolve)))
-}
-
 /** Runs a task now or later, and returns its result. */
 export type Admit = <T>(task: () => Promise<T>) => Promise<T>
 

@@ -53,6 +53,7 @@ export class SimConnection implements Connection, LinkEnd {
   #settled = false
   #turnDue = false
   #drainDue = false
+  #sentBytes = 0
   #undelivered: CloseCause | undefined
   #data: ((bytes: Uint8Array) => void) | undefined
   #close: ((cause: CloseCause) => void) | undefined
@@ -89,6 +90,10 @@ export class SimConnection implements Connection, LinkEnd {
     return Math.max(0, this.out.queuedBytes - KERNEL_BYTES)
   }
 
+  get writtenBytes(): number {
+    return this.#sentBytes - this.queuedBytes
+  }
+
   get isDead(): boolean {
     return this.#state === 'dead'
   }
@@ -104,6 +109,7 @@ export class SimConnection implements Connection, LinkEnd {
   send(bytes: Uint8Array): boolean {
     if (!this.process.alive || this.#settled || this.#state !== 'open') return false
     if (bytes.length > 0) this.out.push({ kind: 'data', bytes })
+    this.#sentBytes += bytes.length
     if (this.queuedBytes <= SEND_MARK_BYTES) return true
     this.#drainDue = true
     if (this.queuedBytes > SEND_QUEUE_BYTES_MAX) {

@@ -82,6 +82,7 @@ function dataAcceptance(make: MakeWorld): void {
       }
       expect(goOn).toBe(false)
       expect(client.queuedBytes).toBeGreaterThan(0)
+      expect(client.writtenBytes).toBeLessThan(sentCount * chunk.length)
       let receivedBytes = 0
       const all = new Promise<void>(resolve => {
         server.onData = bytes => {
@@ -94,6 +95,7 @@ function dataAcceptance(make: MakeWorld): void {
       await elapse(runtime, 20)
       expect(atClient.drainCount).toBeGreaterThan(0)
       expect(client.queuedBytes).toBe(0)
+      expect(client.writtenBytes).toBe(sentCount * chunk.length)
       client.close()
       await listener.close()
     }))

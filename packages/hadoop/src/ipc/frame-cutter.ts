@@ -67,15 +67,21 @@ export class FrameCutter {
    * `FrameLengthError` if the length is negative or exceeds `frameBytesMax`.
    */
   next(): Uint8Array | undefined {
+    const length = this.nextLength()
+    if (length === undefined) return undefined
+    this.#start += LENGTH_BYTES
+    return this.take(length)
+  }
+
+  /** Like `next`, but returns only the length of the frame, and leaves the frame in the buffer. */
+  nextLength(): number | undefined {
     if (this.heldBytes < LENGTH_BYTES) return undefined
     let length = 0
     for (let at = 0; at < LENGTH_BYTES; at += 1) {
       length = (length << 8) | (this.#buffer[this.#start + at] ?? 0)
     }
     this.#checkLength(length)
-    if (this.heldBytes < LENGTH_BYTES + length) return undefined
-    this.#start += LENGTH_BYTES
-    return this.take(length)
+    return this.heldBytes < LENGTH_BYTES + length ? undefined : length
   }
 
   #checkLength(length: number): void {

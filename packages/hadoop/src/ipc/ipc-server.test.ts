@@ -286,6 +286,36 @@ describe('a server enforces its limits', () => {
     expect(link.closed?.reason).toContain('does not read')
   })
 
+  test('a busy server lets its connections take turns, and a caller that was put first waits for none', async () => {
+    const { server, clock, link: connect } = await serve()
+    const served: string[] = []
+    const monitorHealth = implement(HAServiceProtocol.monitorHealth, (_, context) => {
+      served.push(context.remote.host)
+      if (context.remote.host === 'p') server.putFirst(context)
+      return {}
+    })
+    server.register(HAServiceProtocol.name, { monitorHealth })
+    const [a, b, probe] = ['a', 'b', 'p'].map(host => {
+      const link = connect()
+      link.remote.host = host
+      link.onData(opening)
+      return link
+    })
+    probe.onData(call(1))
+    const calls = Buffer.concat(Array.from({ length: 40 }, (_, at) => call(at)))
+    a.onData(calls)
+    b.onData(calls)
+    probe.onData(call(2))
+    expect([a.paused, b.paused]).toEqual([true, true])
+    clock.advance(1)
+    await settled()
+    expect(served.join('')).toMatch(/^pa{8}p(a{8}b{8}){4}b{8}$/)
+    expect([a, b].map(link => [link.sent.length, link.paused])).toEqual([
+      [40, false],
+      [40, false],
+    ])
+  })
+
   test('one response may be larger than the limit on unread responses', async () => {
     const { server, link: connect } = await serve({ answerBytesMax: 1 })
     registerRecorded(server, BOTH)

@@ -2,7 +2,7 @@
  * The server side of Hadoop RPC (Java `Server`). It accepts connections, enforces their limits, and
  * dispatches calls to handlers. `server-connection.ts` implements the protocol of one connection.
  */
-import { assert, formatAddress } from '@baton/runtime'
+import { Admission, assert, formatAddress } from '@baton/runtime'
 import type { Address, Cancel, Connection, Listener, Runtime } from '@baton/runtime'
 import { ProtocolError } from '../protocol/message-codec.ts'
 import type { Method } from '../protocol/method.ts'
@@ -103,6 +103,11 @@ export class IpcServer {
   #listener: Listener | undefined
   #cancelScan: Cancel | undefined
   #callsInFlight = 0
+  readonly #admission: Admission
+  /** The connections that `putFirst` has named are admitted separately. */
+  readonly #firstAdmission: Admission
+  /** The remote addresses of those connections. Each connection has its own address object. */
+  readonly #firstCallers = new WeakSet<Address>()
   readonly #reads: ReadQueue
   /** Reads do not count for `callsInFlightMax`, so that they cannot keep other calls out. */
   #readCount = 0
@@ -115,6 +120,8 @@ export class IpcServer {
     this.#authorize = authorize
     this.#onGreeting = onGreeting
     this.#limits = { ...DEFAULT_LIMITS, ...limits }
+    this.#admission = new Admission(runtime.clock)
+    this.#firstAdmission = new Admission(runtime.clock)
     this.#reads = new ReadQueue(runtime.clock)
     this.metrics = new RpcMetrics(runtime.clock)
   }
@@ -155,6 +162,11 @@ export class IpcServer {
     for (const connection of [...this.#connections]) connection.close('the server is shutting down')
   }
 
+  /** From now on, the calls on this caller's connection do not queue behind those of other callers. */
+  putFirst({ remote }: CallContext): void {
+    this.#firstCallers.add(remote)
+  }
+
   get connectionCount(): number {
     return this.#connections.size
   }
@@ -176,6 +188,8 @@ export class IpcServer {
       authorize: this.#authorize,
       onGreeting: this.#onGreeting,
       metrics: this.metrics,
+      admission: () =>
+        this.#firstCallers.has(link.remote) ? this.#firstAdmission : this.#admission,
       start: call => this.#start(call, connection),
       mayStart: () => this.#mayStart(connection),
       onClose: reason => this.#onClose(connection, reason),
@@ -193,6 +207,7 @@ export class IpcServer {
 
   #mayStart(connection: ServerConnection): boolean {
     if (this.#callsInFlight < this.#limits.callsInFlightMax) return true
+    if (this.#firstCallers.has(connection.remote)) return true
     this.#held.add(connection)
     return false
   }

@@ -9,7 +9,7 @@ async function start() {
   await sim.runFor(1)
   const events = []
   const read = (name, count, answerBytes = 0) => {
-    const reader = { queuedBytes: 0, whenDrained: async () => {} }
+    const reader = { queuedBytes: 0, writtenBytes: 0, whenDrained: async () => {} }
     reader.reset = () => {
       events.push(`reset ${name}`)
       reader.queuedBytes = 0
@@ -21,6 +21,7 @@ async function start() {
         reader.queuedBytes += answerBytes
       })
     }
+    return reader
   }
   return { sim, events, read }
 }
@@ -37,12 +38,34 @@ test('a connection that takes no answers is reset only when another reader needs
   const { sim, events, read } = await start()
   read('a', 1, 20e6)
   await sim.runFor(60_000)
-  read('b', 1, 40e6)
+  read('b', 1, 300e6)
   await sim.runFor(100)
   expect(events).toEqual(['a', 'b'])
   read('c', 1)
-  await sim.runFor(1_000)
+  await sim.runFor(14_000)
   expect(events).toEqual(['a', 'b', 'reset a'])
   await sim.runFor(1_000)
   expect(events).toEqual(['a', 'b', 'reset a', 'reset b', 'c'])
+})
+
+test('a slow reader is not reset, even if another reader needs the memory', async () => {
+  const { sim, events, read } = await start()
+  const slow = read('slow', 1, 300e6)
+  await sim.runFor(100)
+  read('waiting', 1)
+  for (let step = 0; step < 6; step += 1) {
+    await sim.runFor(10_000)
+    slow.writtenBytes += 1e6
+  }
+  expect(events).toEqual(['slow'])
+  slow.queuedBytes = 0
+  await sim.runFor(100)
+  expect(events).toEqual(['slow', 'waiting'])
+})
+
+test('twenty standbys with large tails do not wait for each other', async () => {
+  const { sim, events, read } = await start()
+  for (let count = 0; count < 20; count += 1) read('standby', 1, 10e6)
+  await sim.runFor(100)
+  expect(events).toHaveLength(20)
 })

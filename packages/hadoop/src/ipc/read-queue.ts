@@ -1,29 +1,43 @@
 /**
  * Keeps calls with large answers from delaying the other calls of a server, and from exhausting its
  * memory. Each turn of the event loop runs one step of one such read, and the connections take turns.
- * An answer is built only when there is room for it.
+ * An answer is built only when there is room for it. A caller that reads is never reset to make room.
  */
 import { oneByOne, sleep } from '@baton/runtime'
 import type { Admit, Clock } from '@baton/runtime'
 
 interface Reader {
   readonly queuedBytes: number
+  readonly writtenBytes: number
   whenDrained(): Promise<void>
   reset(reason: string): void
 }
 
-/** Reads wait while the unsent answers of all connections are larger than this. */
-const UNSENT_BYTES_MAX = 32 * 1024 * 1024
-/** While reads wait for room, a connection is reset if it has not taken its answer in this time. */
-const UNSENT_MS_MAX = 2_000
+/** The last time at which a connection got an answer or was seen to read, and its count at that time. */
+interface Progress {
+  readonly atMs: number
+  readonly writtenBytes: number
+}
+
+/**
+ * Reads wait while the unsent answers of all connections are larger than this. It is twice the
+ * largest answer that Hadoop's client accepts, so one slow reader makes no other reader wait.
+ */
+const UNSENT_BYTES_MAX = 256 * 1024 * 1024
+/**
+ * While reads wait for room, a connection is reset if it has taken nothing for this long. The kernel
+ * takes a megabyte or more at a time, so a slow reader is silent for seconds. The waiting reads must
+ * still be answered within the 20 s that a standby gives them.
+ */
+const STALLED_MS_MAX = 15_000
 const ROOM_CHECK_MS = 10
 
 export class ReadQueue {
   readonly #clock: Clock
   readonly #steps = oneByOne()
   readonly #readsOf = new WeakMap<Reader, Admit>()
-  /** The time of the last answer, for each connection that may have unsent bytes. Oldest first. */
-  readonly #answeredMs = new Map<Reader, number>()
+  /** The connections that may have unsent bytes. The one that has been silent longest is first. */
+  readonly #progress = new Map<Reader, Progress>()
 
   constructor(clock: Clock) {
     this.#clock = clock
@@ -36,8 +50,7 @@ export class ReadQueue {
     await inOrder(async () => {
       await reader.whenDrained()
       await read()
-      this.#answeredMs.delete(reader)
-      this.#answeredMs.set(reader, this.#clock.now())
+      this.#noteProgress(reader)
     })
   }
 
@@ -49,16 +62,22 @@ export class ReadQueue {
     })
   }
 
+  #noteProgress(reader: Reader): void {
+    this.#progress.delete(reader)
+    if (reader.queuedBytes === 0) return
+    this.#progress.set(reader, { atMs: this.#clock.now(), writtenBytes: reader.writtenBytes })
+  }
+
   /** Returns false if too many bytes are still unsent. */
   #makeRoom(): boolean {
     let unsentBytes = 0
-    for (const reader of this.#answeredMs.keys()) {
-      if (reader.queuedBytes === 0) this.#answeredMs.delete(reader)
+    for (const [reader, { writtenBytes }] of [...this.#progress]) {
+      if (reader.queuedBytes === 0 || reader.writtenBytes > writtenBytes) this.#noteProgress(reader)
       unsentBytes += reader.queuedBytes
     }
-    for (const [reader, answeredMs] of this.#answeredMs) {
+    for (const [reader, { atMs }] of this.#progress) {
       if (unsentBytes <= UNSENT_BYTES_MAX) break
-      if (this.#clock.now() - answeredMs < UNSENT_MS_MAX) return false
+      if (this.#clock.now() - atMs < STALLED_MS_MAX) return false
       unsentBytes -= reader.queuedBytes
       reader.reset('the peer does not read its answers, and other readers wait for their memory')
     }

@@ -10,10 +10,10 @@
  *   context     -> calls
  *   any         -> closed        after a FATAL response, or silently for an invalid frame length
  *
- * Reading pauses while too many calls are being handled or responses are queued. Data that was
- * already read waits in the `FrameCutter`.
+ * Reading pauses while too many calls are being handled, responses are queued, or a frame waits for
+ * its admission. Data that was already read waits in the `FrameCutter`.
  */
-import type { Address, Clock, Connection } from '@baton/runtime'
+import type { Address, Admission, Clock, Connection } from '@baton/runtime'
 import { ProtocolError } from '../protocol/message-codec.ts'
 import type { RpcSasl } from '../protocol/gen/rpc_pb.ts'
 import { DelimitedReader } from './delimited.ts'
@@ -70,6 +70,8 @@ export interface ServerConnectionOptions {
   readonly onGreeting: IpcServerOptions['onGreeting']
   /** The counters that all connections of the server share. */
   readonly metrics: Pick<RpcMetrics, 'receivedBytes' | 'sentBytes'>
+  /** Returns the queue through which the next frames of the connection are admitted. */
+  readonly admission: () => Admission
   readonly start: (call: Call) => void
   /**
    * Returns true if the server has capacity for another call. If the function returns false, the
@@ -101,6 +103,8 @@ const SIMPLE_REFUSED: ErrorAnswer = {
 const NO_CLIENT_ID = new Uint8Array(0)
 /** The frame size limit until the handshake is complete. A Kerberos ticket has at most 64 KiB. */
 const HANDSHAKE_FRAME_BYTES_MAX = 128 * 1024
+/** After this many frames, the other connections have their turn. */
+const FRAMES_AT_ONCE_MAX = 8
 
 export class ServerConnection {
   /**
@@ -123,6 +127,7 @@ export class ServerConnection {
   readonly #allowed = new Set<string>()
   /** True while a login step or an authorization check is running. Reading pauses meanwhile. */
   #isCheckPending = false
+  #awaitsAdmission = false
   #callsInFlight = 0
   #lastHeardMs: number
   #reading = true
@@ -175,6 +180,10 @@ export class ServerConnection {
     return this.#isClosed() ? 0 : this.#link.queuedBytes
   }
 
+  get writtenBytes(): number {
+    return this.#link.writtenBytes
+  }
+
   /** Resolves when the send queue has room, or the connection has closed. Only one caller may wait. */
   async whenDrained(): Promise<void> {
     if (!this.#draining || this.#isClosed()) return
@@ -197,9 +206,9 @@ export class ServerConnection {
   }
 
   /** Processes the buffered input, and then pauses or resumes reading as needed. */
-  proceed(): void {
+  proceed(isAdmitted = false): void {
     if (this.#phase === 'closed') return
-    this.#consume()
+    this.#consume(isAdmitted)
     this.#updateReading()
   }
 
@@ -248,7 +257,7 @@ export class ServerConnection {
   }
 
   #mayConsume(): boolean {
-    if (this.#draining || this.#isCheckPending) return false
+    if (this.#draining || this.#isCheckPending || this.#awaitsAdmission) return false
     if (this.#callsInFlight >= this.#options.limits.callsPerConnectionMax) return false
     return this.#options.mayStart()
   }
@@ -262,18 +271,37 @@ export class ServerConnection {
     return this.#phase === 'closed'
   }
 
-  #consume(): void {
+  #consume(isAdmitted: boolean): void {
     try {
       if (this.#phase === 'header' && !this.#readHeader()) return
-      while (!this.#isClosed() && this.#mayConsume()) {
-        const frame = this.#frames.next()
-        if (frame === undefined) return
-        this.#onFrame(frame)
-      }
+      if (!this.#mayTakeFrame()) return
+      const admission = this.#options.admission()
+      if (isAdmitted || admission.admits()) this.#takeFrames()
+      if (this.#mayTakeFrame()) this.#awaitAdmission(admission)
     } catch (error) {
       if (!(error instanceof FrameLengthError)) throw error
       this.#refuseLength(error)
     }
+  }
+
+  #mayTakeFrame(): boolean {
+    return !this.#isClosed() && this.#mayConsume() && this.#frames.nextLength() !== undefined
+  }
+
+  #takeFrames(): void {
+    for (let count = 0; count < FRAMES_AT_ONCE_MAX; count += 1) {
+      const frame = this.#mayTakeFrame() ? this.#frames.next() : undefined
+      if (frame === undefined) return
+      this.#onFrame(frame)
+    }
+  }
+
+  #awaitAdmission(admission: Admission): void {
+    this.#awaitsAdmission = true
+    admission.enqueue(() => {
+      this.#awaitsAdmission = false
+      this.proceed(true)
+    })
   }
 
   /**

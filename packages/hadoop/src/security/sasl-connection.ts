@@ -85,6 +85,10 @@ export class SaslConnection implements Connection {
     return this.#link.queuedBytes
   }
 
+  get writtenBytes(): number {
+    return this.#link.writtenBytes
+  }
+
   send(bytes: Uint8Array): boolean {
     if (this.#isClosed) return false
     const token = this.#context.wrap(bytes, { encrypted: this.#encrypted })

@@ -4,7 +4,7 @@
  */
 import { IpcClient, IpcServer } from '@baton/hadoop'
 import type { IpcServerOptions, KerberosService } from '@baton/hadoop'
-import { assert, formatAddress, oneEachTurn } from '@baton/runtime'
+import { assert, formatAddress } from '@baton/runtime'
 import type { Address, HttpCaller, HttpServer, Runtime, StartHttp } from '@baton/runtime'
 import type { JournalNodeConfig } from './journal-config.ts'
 import type { JournalDriver } from './journal-driver.ts'
@@ -171,12 +171,9 @@ export class JournalNode {
     const { config, runtime, startHttp } = this.options
     const web = new JournalHttp(this)
     await this.#journals.start()
-    // Writes and lease probes go on between the requests of a burst.
-    const nextTurn = oneEachTurn(runtime.clock)
-    this.#httpServer = await startHttp(config.httpAddress, async (target, { caller }) => {
-      await nextTurn()
-      return web.answer(target, caller)
-    })
+    this.#httpServer = await startHttp(config.httpAddress, (target, { caller }) =>
+      web.answer(target, caller),
+    )
     this.#rpcAddress = await this.rpc.listen()
     await this.#syncers.start()
     const { common: directory } = config.editsDirectories

@@ -1,9 +1,10 @@
 /** Implements `StartHttp` with Node's HTTP server. */
-import type { ServerResponse } from 'node:http'
+import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { HttpAnswer, HttpReader, SentFile, StartHttp } from '../http.ts'
 import type { Logger } from '../logger.ts'
 import type { TlsSource } from '../tls.ts'
 import { ConnectionLimit } from './connection-limit.ts'
+import { HttpAdmission } from './http-admission.ts'
 import { listenHttp } from './http-listener.ts'
 
 /** Files are read and sent in chunks of this size. */
@@ -46,8 +47,7 @@ export function nodeHttp(
     const { createServer } = await import('node:http')
     const connectionLimit = new ConnectionLimit(logger, connectionsMax)
     let sendingCount = 0
-    const server = createServer({ ...SERVER_OPTIONS, requestTimeout }, (request, response) => {
-      if (!connectionLimit.serve(request.socket, response)) return
+    const respond = (request: IncomingMessage, response: ServerResponse): void => {
       const { method = '', headers } = request
       const header = (name: string): string | undefined => headers[name.toLowerCase()]?.toString()
       const remote = request.socket.remoteAddress
@@ -83,8 +83,16 @@ export function nodeHttp(
           logger.warn({ url: request.url, error: String(error) }, 'an HTTP answer was cut off')
           response.destroy()
         })
+    }
+    const admission = new HttpAdmission()
+    const server = createServer({ ...SERVER_OPTIONS, requestTimeout }, (request, response) => {
+      if (!connectionLimit.serve(request.socket, response)) return
+      admission.handle(response, () => respond(request, response))
     })
-    server.on('connection', socket => connectionLimit.take(socket))
+    server.on('connection', socket => {
+      connectionLimit.take(socket)
+      admission.take(socket)
+    })
     server.setTimeout(idleTimeoutMs)
     return listenHttp(server, address, { tls, logger })
   }

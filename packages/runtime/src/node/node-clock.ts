@@ -45,6 +45,7 @@ export const nodeClock: Clock = {
   every,
   afterTurn: run => void setImmediate(run),
   afterAccepts: run => acceptTurns.after(run),
+  idleMs: () => performance.nodeTiming.idleTime,
 }
 
 /** All ports of a process share its event loop, and so they share this object. */

@@ -28,6 +28,12 @@ const COALESCED_CHUNK_BYTES_MAX = 4 * 1024
  */
 const LINGER_MS = 5_000
 
+/** Node's own idle timeout reads these counters, but no public property shows a partial write. */
+interface TcpHandle {
+  readonly bytesWritten: number
+  readonly writeQueueSize: number
+}
+
 export class NodeConnection implements Connection {
   readonly remote: Address
   readonly local: Address
@@ -94,6 +100,11 @@ export class NodeConnection implements Connection {
 
   get queuedBytes(): number {
     return this.#pendingBytes + this.#socket.writableLength
+  }
+
+  get writtenBytes(): number {
+    const { _handle: handle } = tcpSocketOf(this.#socket) as { _handle?: TcpHandle | null }
+    return handle ? handle.bytesWritten - handle.writeQueueSize : 0
   }
 
   send(bytes: Uint8Array, isUrgent = false): boolean {

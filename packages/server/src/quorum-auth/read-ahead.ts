@@ -105,6 +105,10 @@ class HandedOn implements Connection {
     return this.#inner.queuedBytes
   }
 
+  get writtenBytes(): number {
+    return this.#inner.writtenBytes
+  }
+
   get onData(): (bytes: Uint8Array) => void {
     return this.#data ?? (() => {})
   }

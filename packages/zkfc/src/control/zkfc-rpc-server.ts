@@ -30,6 +30,11 @@ import type {
  */
 const REQUESTS_MAX = 64
 /**
+ * The most calls of any kind in progress, which is the length of Hadoop's call queue. All calls that
+ * wait for a check of the takeover are answered in one turn, which must not delay the lease.
+ */
+const CALLS_MAX = 300
+/**
  * The most refused requests that are recorded as events per minute. The limit keeps a client from
  * flooding the event history.
  */
@@ -87,7 +92,7 @@ export class ZkfcRpcServer {
     this.#options = options
     const { runtime, address, logIn, authorize } = options
     const guards = { ...(logIn && { logIn }), ...(authorize && { authorize }) }
-    this.#server = new IpcServer(runtime, { address, ...guards })
+    this.#server = new IpcServer(runtime, { address, callsInFlightMax: CALLS_MAX, ...guards })
     this.#server.register(ZKFCProtocol.name, {
       cedeActive: implement(ZKFCProtocol.cedeActive, ({ millisToCede }, context) =>
         this.#serve('cedeActive', context, () => ({
