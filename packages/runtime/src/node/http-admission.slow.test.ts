@@ -32,6 +32,14 @@ function open(port: number, count: number) {
   return Promise.all(opened)
 }
 
+/** Returns a connection whose input has to be admitted, because another client has pipelined. */
+async function openBesidePipelining(port: number) {
+  const [client, other] = await open(port, 2)
+  other.write(request('/hello') + request('/hello', 'Connection: close\r\n'))
+  await text(other)
+  return client
+}
+
 test('a burst of requests is spread over many turns, and a new client does not wait for its end', async () => {
   const served: string[] = []
   const inTurn = { count: 0, most: 0 }
@@ -61,17 +69,20 @@ test('an upload arrives whole although its pieces wait for their admission and f
       pieces.push(piece)
       if (pieces.length % 8 === 0) await new Promise(resolve => setImmediate(resolve, work(6)))
     }
-    return { status: 200, headers: {}, body: Buffer.concat(pieces) }
+    const all = Buffer.concat(pieces)
+    return { status: 200, headers: { 'Content-Length': String(all.length) }, body: all }
   })
+  const client = await openBesidePipelining(port)
   const body = randomBytes(2_000_000)
-  const response = await fetch(`http://127.0.0.1:${port}/`, { method: 'POST', body })
-  expect(body.equals(await buffer(response.body))).toBe(true)
+  client.write(`POST / HTTP/1.0\r\nContent-Length: ${body.length}\r\n\r\n`)
+  client.write(body)
+  expect(body.equals((await buffer(client)).subarray(-body.length))).toBe(true)
 })
 
 test('pipelined requests go on after the server has paused them for a large answer', async () => {
   const large = 'x'.repeat(4_000_000)
   const port = await serve(async path => textAnswer(200, path === '/large' ? large : 'small'))
-  const [client] = await open(port, 1)
+  const client = await openBesidePipelining(port)
   client.write(request('/large'))
   await once(client, 'readable')
   const padded = request('/', `Padding: ${'p'.repeat(3_000)}\r\n`)

@@ -87,7 +87,7 @@ export function nodeHttp(
     const admission = new HttpAdmission()
     const server = createServer({ ...SERVER_OPTIONS, requestTimeout }, (request, response) => {
       if (!connectionLimit.serve(request.socket, response)) return
-      admission.handle(response, () => respond(request, response))
+      admission.handle(request.socket, response, () => respond(request, response))
     })
     server.on('connection', socket => {
       connectionLimit.take(socket)
