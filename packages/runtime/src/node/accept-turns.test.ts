@@ -39,7 +39,7 @@ test('waiting connections are accepted in a row, and the jobs go on in the next 
 })
 
 test('a flood of connections and endless jobs take turns', () => {
-  expect(busyLoop()(48, Infinity)).toBe(`${'A'.repeat(16)}jjjjj`.repeat(3))
+  expect(busyLoop()(3 * 46, Infinity)).toBe(`${'A'.repeat(46)}jjjjj`.repeat(3))
 })
 
 test('a busy process empties the backlog of a real port before its next job', async () => {

@@ -8,7 +8,8 @@
  */
 import type { Clock } from '../clock.ts'
 
-const ACCEPTING_MS_MAX = 15
+/** Under a flood, each `TimeShare` still gets a tenth of the time. */
+const ACCEPTING_MS_MAX = 45
 
 export class AcceptTurns {
   readonly #clock: Pick<Clock, 'now' | 'afterTurn'>

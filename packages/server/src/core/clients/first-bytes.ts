@@ -35,8 +35,14 @@ export type WordAnswer = string | Iterator<string>
  */
 const TELNET_CLOSE = 0xfff4fffd
 
+/** A connect request is short, so its length begins with 0. That spares clients the other tests. */
+function isFrameLength(bytes: Uint8Array): boolean {
+  return bytes[0] === 0
+}
+
 /** Returns the four-letter word, '' for telnet's interrupt, or undefined for any other bytes. */
 export function detectFourLetterWord(bytes: Uint8Array): FourLetterWord | '' | undefined {
+  if (isFrameLength(bytes)) return undefined
   const [a = 0, b = 0, c = 0, d = 0] = bytes
   if (((a << 24) | (b << 16) | (c << 8) | d) >>> 0 === TELNET_CLOSE) return ''
   const word = String.fromCharCode(a, b, c, d)
@@ -52,6 +58,7 @@ const TLS_HELLO = /^\x16\x03/
  * and browsers, and TLS from misconfigured clients. These bytes cannot be a valid frame length.
  */
 export function detectForeignProtocol(bytes: Uint8Array): 'HTTP' | 'TLS' | undefined {
+  if (isFrameLength(bytes)) return undefined
   const first = Array.from(bytes.subarray(0, 4), byte => String.fromCharCode(byte)).join('')
   if (HTTP_METHODS.test(first)) return 'HTTP'
   return TLS_HELLO.test(first) ? 'TLS' : undefined
