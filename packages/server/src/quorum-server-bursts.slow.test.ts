@@ -217,3 +217,24 @@ test('a long list shows every change, also when it is read repeatedly', () =>
       }
     }
   }))
+
+test('when hundreds of sessions expire together, a write waits only for a part of them, and all end', () =>
+  withServer(
+    async world => {
+      const writer = await world.session({ timeoutMs: 20_000 })
+      const owners = await Promise.all(times(600, () => world.session({ timeoutMs: 4000 })))
+      await Promise.all(
+        owners.map((owner, at) => owner.call(OpCode.create, create(`/${at}`, EPHEMERAL))),
+      )
+      await writer.call(OpCode.getChildren, read('/', true))
+      expect(await writer.reply()).toMatchObject({ xid: Xid.notification })
+      const countOwners = async () => {
+        const { body } = await writer.call(OpCode.setData, setData('/', 'x'))
+        return decode(jute.StatResponse, body).stat.numChildren - 1
+      }
+      expect(await countOwners()).toBeGreaterThan(0)
+      await world.sleep(200)
+      expect(await countOwners()).toBe(0)
+    },
+    { config: 'maxClientCnxns=0' },
+  ))

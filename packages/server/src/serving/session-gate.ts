@@ -32,6 +32,7 @@ import {
 } from '../core/tree/session-tracker.ts'
 import { SessionTracker, type Session } from '../core/tree/session-tracker.ts'
 import { epochOf, formatZxid, isEpochStart } from '../core/tree/zxid.ts'
+import { ExpiryQueue } from './expiry-queue.ts'
 
 export interface GateOptions {
   readonly clock: Clock
@@ -68,6 +69,7 @@ export class SessionGate {
   readonly #options: GateOptions
   /** The local sessions, which other servers do not know. */
   readonly #local: SessionTracker
+  readonly #expired: ExpiryQueue
   #nextId: bigint
   #pausedMs = 0
   #cancel: Cancel | undefined
@@ -84,6 +86,11 @@ export class SessionGate {
     this.#options = options
     const { config, clock } = options
     this.#local = new SessionTracker(expiryStepMs(config.tickTimeMs), true)
+    this.#expired = new ExpiryQueue(clock, session => {
+      const isKnown = options.sessions.get(session.id) === session
+      if (isKnown) this.#onExpired(session)
+      return isKnown
+    })
     const serverId = config.quorum?.myId ?? config.serverId
     this.#nextId = initialSessionId(serverId, clock.wallTime())
   }
@@ -111,6 +118,7 @@ export class SessionGate {
   stop(): void {
     this.#cancel?.()
     this.#options.sessions.stopExpiring()
+    this.#expired.clear()
   }
 
   /**
@@ -151,7 +159,7 @@ export class SessionGate {
     const { sessions, stalledSessions, pipeline } = this.#options
     for (const session of stalledSessions()) this.touch(session)
     const reportedUntil = this.now() - (pipeline.role?.reportLagMs?.() ?? 0)
-    for (const session of sessions.expire(reportedUntil)) this.#onExpired(session)
+    this.#expired.add(sessions.expire(reportedUntil))
     for (const session of this.#local.expire(this.now())) this.#onExpired(session)
   }
 
@@ -359,6 +367,7 @@ export class SessionGate {
       tracker.remove(id)
     }
     this.#options.pipeline.commit.forget(id)
+    this.#expired.onEnded(id)
   }
 
   /** Returns the global session with this id, for `PrepRequestProcessor`. */
