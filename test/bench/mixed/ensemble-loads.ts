@@ -24,7 +24,7 @@ async function rolesOf({ ensemble }: EnsembleRig) {
 const observer: EnsembleLoad = {
   name: 'observer',
   title: 'N writes on a follower, each ten followed by a `sync` and 100 reads on an observer',
-  usualSize: 2000,
+  usualSize: 1000,
   stage,
   async run(rig, size, teardown) {
     const { follower, observer } = await rolesOf(rig)

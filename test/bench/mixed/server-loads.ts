@@ -237,7 +237,7 @@ export const SERVER_LOADS: readonly ServerLoad[] = [
   expiry,
   restart,
   stuckReaders('stuck-large', 10, 500),
-  stuckReaders('stuck-small', 100, 4),
+  stuckReaders('stuck-small', 40, 8),
   snapshot,
   tls,
 ]
