@@ -1,5 +1,5 @@
 import { Configuration } from '@baton/hadoop'
-import { batonCmdOnOne, inBackticks, unmarked } from '@baton/runtime'
+import { batonCmdOnOne, cmd, inBackticks, splitAtCommands, unmarked } from '@baton/runtime'
 import { expect, test } from 'vitest'
 import { buildConsoleHistory, withCompleteCommands } from './failovers.ts'
 
@@ -87,6 +87,20 @@ test('a requested failover counts as planned until it needs fencing', () => {
   const fencing = [5100, 'nn2', 'fencingStarted', { target: NN1, methodCount: 1 }]
   expect(historyFrom(asked).failovers[0].isPlanned).toBe(true)
   expect(historyFrom([...asked, fencing]).failovers[0].isPlanned).toBe(false)
+})
+
+test("an operator's reason never becomes a command on the page", () => {
+  const reason = cmd`echo hello`
+  const pause = { reason, owner: 'hdfs', sinceMs: 5100, untilMs: 9000 }
+  const [{ why, steps }] = historyFrom([
+    ...NN1_ACTIVE,
+    [5000, 'nn2', 'gracefulFailoverRequested', { caller: 'hdfs', reason }],
+    [5100, 'nn2', 'paused', { pause }],
+  ]).failovers
+  for (const text of [why, ...steps.map(({ what }) => what)]) {
+    expect(text).toContain('echo hello')
+    expect(splitAtCommands(text)).not.toContain('echo hello')
+  }
 })
 
 test("a switchover is planned by the old controller's events alone, unless a failure came first", () => {

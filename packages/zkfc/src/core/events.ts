@@ -1,5 +1,5 @@
 import { sentAdvice, type Stall } from '@baton/hadoop'
-import { minuteText } from '@baton/runtime'
+import { minuteText, visibleText } from '@baton/runtime'
 import { describeEndOfPause } from './pause-cause.ts'
 import type { Pause } from './pause-requests.ts'
 import type { FenceAttempt, FencingStep, RehearsalOutcome } from './fencing/fence-results.ts'
@@ -438,7 +438,8 @@ const DESCRIPTIONS: { readonly [K in EventKind]: (event: EventOf<K>) => string }
   cedeEnded: e =>
     e.ok ? 'ceded the active role' : 'stays out of the election without a confirmed step-down',
   gracefulFailoverRequested: e =>
-    `${e.caller} asks for a failover to this NameNode` + (e.reason ? ` (${e.reason})` : ''),
+    `${e.caller} asks for a failover to this NameNode` +
+    (e.reason ? ` (${visibleText(e.reason)})` : ''),
   gracefulFailoverEnded: e => `the failover to this NameNode ${e.ok ? 'is done' : 'failed'}`,
   requestRefused: e => `refused ${e.request} of ${e.caller}`,
   paused: e => describePause(e.pause),
@@ -468,7 +469,7 @@ export function describePause(pause: Pause): string {
 }
 
 export function pausedUntil({ untilMs, owner, reason }: Pause): string {
-  return `paused until ${minuteText(untilMs)} UTC by ${owner}: "${reason}"`
+  return `paused until ${minuteText(untilMs)} UTC by ${owner}: "${visibleText(reason)}"`
 }
 
 function describeReader({ namenodeId, isForeign, misses }: BreadcrumbReader): string {

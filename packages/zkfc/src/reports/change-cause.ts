@@ -3,6 +3,7 @@
  * counts first (`outage-recorder.ts`). Without one, as after the loss of its host, both are inferred
  * from what the next controller saw.
  */
+import { visibleText } from '@baton/runtime'
 import type { ControllerEvent, EventKind, EventOf, OutageStart } from '../core/events.ts'
 import { ANSWER_AGE_MS, because, earliestOf, isResignation } from './outage-recorder.ts'
 
@@ -85,7 +86,7 @@ function findRequest(
     // anyway, the request is not described as failed.
     const isMoved = to === namenodeId && !events.some(isFailedTry)
     const failed = ended?.ok === false && !isMoved ? `, which failed${because(ended.cause)}` : ''
-    const reason = request.reason === undefined ? '' : ` (${request.reason})`
+    const reason = request.reason === undefined ? '' : ` (${visibleText(request.reason)})`
     return { at, why: `${caller} asked for a failover to ${namenodeId}${reason}${failed}` }
   }
   const cede = find(events, 'cedeRequested')
