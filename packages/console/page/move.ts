@@ -19,8 +19,8 @@ export interface Move {
   readonly findings: readonly Finding[]
 }
 
-/** A planned switchover that takes longer than this is shown like any other outage. */
-const SWITCHOVER_MS_MAX = 20_000
+/** A planned switchover may always take this long before it is shown like any other outage. */
+const SWITCHOVER_MS = 20_000
 /** For this long after an event, a status may still contain answers from before it. */
 const ANSWER_AGE_MS_MAX = 2_000
 /** The old NameNode's controller is back in the election within this time after a switchover. */
@@ -28,36 +28,60 @@ const SETTLES_MS_MAX = 5_000
 /** An event that is further ahead of the status than this comes from a host with a wrong clock. */
 const AHEAD_MS_MAX = 10_000
 
-export function findMove(
-  status: NameserviceStatus,
-  newest: Failover | undefined,
-): Move | undefined {
+/** `past` has the newest failover first. */
+export function findMove(status: NameserviceStatus, past: readonly Failover[]): Move | undefined {
+  const [newest] = past
   if (newest === undefined || newest.from === null) return undefined
   if (newest.isOver && (newest.to === null || newest.to === newest.from)) return undefined
-  return newest.isPlanned ? findSwitchover(status, newest) : findFailure(status, newest)
+  return newest.isPlanned
+    ? findSwitchover(status, newest, allowedMs(past))
+    : findFailure(status, newest)
 }
 
 /** True if a planned switchover has not ended in the usual time. */
-export function isOverdue(status: NameserviceStatus, newest: Failover | undefined): boolean {
+export function isOverdue(status: NameserviceStatus, past: readonly Failover[]): boolean {
+  const [newest] = past
   if (newest?.isPlanned !== true || newest.isOver) return false
-  return status.verdict.outcome === 'noneActive' && status.atMs - newest.atMs >= SWITCHOVER_MS_MAX
+  return status.verdict.outcome === 'noneActive' && status.atMs - newest.atMs >= allowedMs(past)
 }
 
-function findSwitchover(status: NameserviceStatus, failover: Failover): Move | undefined {
+/** A large NameNode is slow to become active, so a switchover may take twice its last activation. */
+function allowedMs(past: readonly Failover[]): number {
+  const last = past
+    .flatMap(({ failedCount, phases }) => (failedCount === 0 ? phases : []))
+    .find(({ name }) => name === 'activated')
+  return Math.max(SWITCHOVER_MS, 2 * (last?.durationMs ?? 0))
+}
+
+function findSwitchover(
+  status: NameserviceStatus,
+  failover: Failover,
+  runsMsMax: number,
+): Move | undefined {
   const findings = status.findings.filter(one => !isUsualStep(status, one))
   const ageMs = status.atMs - (failover.isOver ? lastSignMs(failover) : failover.atMs)
   if (ageMs < -AHEAD_MS_MAX || findings.some(({ severity }) => severity === 'critical'))
     return undefined
   const next = status.nameNodes.find(({ id, state }) => state === 'active' && id !== failover.from)
   if (next !== undefined) {
-    const isRecent = ageMs < (failover.isOver ? SETTLES_MS_MAX : SWITCHOVER_MS_MAX)
+    const isRecent = ageMs < (failover.isOver ? SETTLES_MS_MAX : runsMsMax)
     const isSettling = isRecent && findings.length < status.findings.length
     return isSettling
       ? { stage: 'settling', failover: { ...failover, to: next.id }, findings }
       : undefined
   }
-  const limitMs = failover.isOver ? ANSWER_AGE_MS_MAX : SWITCHOVER_MS_MAX
-  return ageMs < limitMs ? { stage: 'switching', failover, findings } : undefined
+  const limitMs = failover.isOver ? ANSWER_AGE_MS_MAX : runsMsMax
+  const isRunning = ageMs < limitMs && canSucceed(status, failover)
+  return isRunning ? { stage: 'switching', failover, findings } : undefined
+}
+
+/** A controller that has died or is cut off records no failure, so only the status shows that. */
+function canSucceed({ nameNodes, findings }: NameserviceStatus, { from }: Failover): boolean {
+  if (findings.some(({ rule }) => rule === 'coordination-down')) return false
+  return nameNodes.some(
+    ({ id, state, refusesConnections, controller }) =>
+      id !== from && state !== 'observer' && !refusesConnections && controller?.isAlive,
+  )
 }
 
 function findFailure(status: NameserviceStatus, failover: Failover): Move | undefined {

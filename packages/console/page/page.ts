@@ -72,7 +72,7 @@ function buildParts(): readonly Part[] {
       lastActive === null
         ? undefined
         : { durationMs: atMs - lastActive.untilMs, text: lastActive.outage }
-    const move = findMove(status, past[0])
+    const move = findMove(status, past)
     const found = withConsequences(status.nameservice, (move ?? status).findings)
     const content = (): Child => [
       firstRemedy(found),
@@ -94,7 +94,7 @@ function buildParts(): readonly Part[] {
         }),
       ],
     ]
-    return { ...summarize(status, past[0]), content }
+    return { ...summarize(status, past), content }
   })
   const heard = (history?.heard ?? []).map(one => {
     const { failovers: past, stalls: stalled, gaps } = historyFor(one.nameservice)

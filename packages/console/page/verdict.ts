@@ -36,16 +36,16 @@ export interface Summary {
   readonly hostLoss?: string | undefined
 }
 
-export function summarize(status: NameserviceStatus, newest: Failover | undefined): Summary {
+export function summarize(status: NameserviceStatus, past: readonly Failover[]): Summary {
   const { nameservice: name, verdict: judged, hostLoss, nameNodes } = status
   const { outcome, severity, serving, headline, reason, survival } = judged
-  const move = findMove(status, newest)
+  const move = findMove(status, past)
   if (move !== undefined) return { name, ...summarizeMove(status, move) }
   const isCalm = outcome === 'ready' && (severity ?? 'notice') === 'notice'
   const isOutage = severity === 'critical' || doClientsFail(status.findings)
   const tone = isOutage ? 'alarm' : isCalm ? 'calm' : 'wary'
   const more = joinSentences(
-    isOverdue(status, newest) ? 'a planned switchover has not ended in the usual time' : '',
+    isOverdue(status, past) ? 'a planned switchover has not ended in the usual time' : '',
     outcome === 'noneActive' ? describeHindrance(status) : '',
     survival,
     outcome === 'ready' ? describeConcerns(status.findings) : '',
@@ -98,6 +98,8 @@ function describeHindrance({ nameNodes, findings }: NameserviceStatus): string {
   if (reports.some(({ failure }) => failure?.kind === 'missingEdits')) {
     return 'no NameNode is made active while the JournalNodes lack committed edits'
   }
+  // Hadoop's controller, for example, fails over in spite of a pause.
+  if (findings.some(({ rule }) => rule === 'pause-unknown')) return ''
   // A pause is an error only if it leaves no NameNode that could take over.
   const isPaused = findings.some(({ rule, severity }) => rule === 'paused' && severity === 'error')
   return isPaused ? 'no failover will come before the pause ends' : ''

@@ -187,6 +187,40 @@ test('a planned switchover hides no other problem, and is an alarm if it takes t
   await page.close()
 })
 
+test('a planned switchover is an alarm as soon as it cannot succeed', async () => {
+  const running = failover({ atMs: 1_000, to: null, isOver: false, isPlanned: true })
+  const withTarget = more => {
+    const status = hostLost()
+    return { ...status, nameNodes: [status.nameNodes[0], { ...status.nameNodes[1], ...more }] }
+  }
+  const down = { ...hostLost().findings[0], rule: 'coordination-down' }
+  let status
+  const poll = async () => [{ ...(status ?? hostLost()), atMs: running.atMs }]
+  const page = await openWith([hostLost()], [running], [], poll)
+  for (const broken of [
+    withTarget({ state: null, refusesConnections: true }),
+    withTarget({ controller: hostLost().nameNodes[0].controller }),
+    { ...hostLost(), findings: [down] },
+  ]) {
+    status = undefined
+    await page.locator('.verdict.wary', { hasText: 'planned switchover' }).waitFor()
+    status = broken
+    await page.locator('.verdict.alarm', { hasText: 'NO NameNode' }).waitFor()
+  }
+  await page.close()
+})
+
+test('a planned switchover may take twice as long as the last activation', async () => {
+  const status = hostLost()
+  const running = failover({ atMs: status.atMs - 50_000, to: null, isOver: false, isPlanned: true })
+  const last = failover({ phases: [{ name: 'activated', durationMs: 30_000 }] })
+  const page = await openWith([status], [running, last])
+  await page.locator('.verdict.wary', { hasText: 'A planned switchover is under way' }).waitFor()
+  status.atMs += 10_000
+  await page.locator('.verdict.alarm', { hasText: 'has not ended in the usual time' }).waitFor()
+  await page.close()
+})
+
 test('a planned switchover is named if its end is known before the next status', async () => {
   const status = hostLost()
   const steps = [{ atMs: status.atMs - 100, who: 'nn2', what: 'it is active', output: [] }]

@@ -173,6 +173,8 @@ test('the header and the boxes follow a failover that only the history knows yet
   const paused = { rule: 'paused', severity: 'error', about: 'ns', why: 'paused', remedy: 'wait' }
   await show(healthy({ nameNodes, findings: [paused] }))
   expect(await page.locator('.verdict').textContent()).toContain('No failover will come')
+  await show(healthy({ nameNodes, findings: [paused, { ...paused, rule: 'pause-unknown' }] }))
+  expect(await page.locator('.verdict.alarm').textContent()).not.toContain('No failover will come')
   tell({ to: 'nn2', isOver: true })
   await page.locator('.verdict.wary', { hasText: 'nn2 has taken over from nn1' }).waitFor()
   expect(await page.locator('.part.active .state').allTextContents()).toEqual(['nn2 active'])
