@@ -146,6 +146,13 @@ describe('after the host of the active NameNode is lost', () => {
   })
 })
 
+test('the pods are free within 5 s after the host of an observer is lost', async () => {
+  const { sim, connected } = await world(MANY, { nn1: 'observer', nn2: 'active' })
+  sim.network.isolate('nn1')
+  await sim.runFor(5_000)
+  expect(connected()).toEqual([])
+})
+
 describe('after the active NameNode is frozen', () => {
   test('the pods are free within 3 s of the takeover', async () => {
     const { sim, lines, nodes, connected, takeOver } = await world(['a', 'b'])
@@ -205,6 +212,24 @@ describe("one namespace's view decides nothing for another:", () => {
     expect(connected()).toEqual(['app'])
   })
 
+  test.each([{ lost: ['nn1'] }, { lost: ['nn1', 'nn2'] }])(
+    'a new connection to a busy standby stays, although it was active when the agent lost $lost',
+    async ({ lost }) => {
+      const { sim, nodes, pods, connected } = await world(['app'])
+      pods.app.open.clear()
+      for (const id of lost) sim.network.cut('node', id)
+      nodes.nn1.state = 'standby'
+      nodes.nn2.state = 'active'
+      await sim.runFor(60_000)
+      nodes.nn1.process.pause()
+      const socket = pods.app.connect('nn1', { isConnecting: true })
+      await sim.runFor(250)
+      socket.isConnecting = false
+      await sim.runFor(30_000)
+      expect(connected()).toEqual(['app'])
+    },
+  )
+
   test('a stuck pod is reset although the agent itself reaches no NameNode', async () => {
     const { sim, pods, connected, takeOver } = await world(['app'])
     sim.network.isolate('node')
@@ -226,10 +251,14 @@ describe('with 110 connected pods', () => {
     expect([sum('heldCount'), sum('dialCount')]).toEqual([0, 0])
   })
 
-  test.each(['nn1', 'nn2'])('a pause of %s causes no connection from a pod', async id => {
-    const { sim, nodes, sum } = await world(MANY)
-    nodes[id].process.pause()
+  test.each([
+    ['the active NameNode', { nn1: 'active', nn2: 'standby' }],
+    ['an observer', { nn1: 'observer', nn2: 'active' }],
+    ['one of two Routers', { nn1: 'active', nn2: 'active' }],
+  ])('a pause of %s causes no reset, and no connection from a pod', async (_, states) => {
+    const { sim, nodes, connected, sum } = await world(MANY, states)
+    nodes.nn1.process.pause()
     await sim.runFor(60_000)
-    expect(sum('dialCount')).toBe(0)
+    expect([connected().length, sum('dialCount')]).toEqual([110, 0])
   })
 })

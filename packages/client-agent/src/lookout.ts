@@ -2,6 +2,7 @@
  * Asks the NameNodes of one nameservice from the agent's own network namespace, once for the whole
  * host. It tells when the other namespaces are worth a look, and remembers what the NameNodes have said.
  */
+import { hadTwoActiveLately } from './core/reset-decision.ts'
 import { extendSpan, type WatchSpan } from './core/watch-span.ts'
 import { REQUEST_INTERVAL_MS, type Nameservice } from './nameservice-watch.ts'
 import type { ListedSocket } from './node/socket-table.ts'
@@ -26,15 +27,21 @@ export class Lookout {
     this.#nextRequestMs = nowMs + REQUEST_INTERVAL_MS
     const count = this.nameNodes.some(({ isOverdue }) => isOverdue) ? Infinity : 1
     for (const nameNode of inTurn(this.nameNodes).slice(0, count)) void nameNode.askState()
+    for (const nameNode of this.#overdueBesideActive())
+      if (nameNode.host !== 'answers') void nameNode.probeHost()
   }
 
   /**
-   * Returns the NameNodes that are silent while another one is active. So an active NameNode that
-   * merely pauses gets no further connection from each pod.
+   * Returns the NameNodes whose connections may need a reset: their host is silent, or they may have
+   * been replaced. A NameNode that merely pauses must not be among them. The requests and probes from
+   * all pods would fill its backlog, so that its host would seem silent.
    */
   suspects(): readonly WatchedNameNode[] {
-    const hasActive = this.nameNodes.some(each => !each.isOverdue && each.activePeriod)
-    return hasActive ? this.nameNodes.filter(({ isOverdue }) => isOverdue) : []
+    const mayBeReplaced = !hadTwoActiveLately(this.#span, this.#span.untilMs)
+    return this.#overdueBesideActive().filter(
+      ({ host, activePeriod }) =>
+        host === 'silent' || (mayBeReplaced && activePeriod !== undefined),
+    )
   }
 
   /** Returns what the watch of a namespace with these sockets begins with. */
@@ -43,5 +50,10 @@ export class Lookout {
     const nameNodes = this.nameNodes.map(each => each.copyFor(world, sockets))
     const suspected = nameNodes.filter(({ id }) => suspectIds.has(id))
     return { id: this.#id, nameNodes, span: this.#span, suspected }
+  }
+
+  #overdueBesideActive(): readonly WatchedNameNode[] {
+    const hasActive = this.nameNodes.some(each => !each.isOverdue && each.activePeriod)
+    return hasActive ? this.nameNodes.filter(({ isOverdue }) => isOverdue) : []
   }
 }

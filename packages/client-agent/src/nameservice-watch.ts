@@ -7,15 +7,14 @@
  * While an inquiry waits for a busy NameNode, the others are again asked in turn.
  */
 import type { ServiceState } from '@baton/hadoop'
-import { formatAddress, isSilence, NetworkError, within } from '@baton/runtime'
+import { formatAddress, within } from '@baton/runtime'
 import { decideReset, REASONS_TO_KEEP, type Evidence } from './core/reset-decision.ts'
 import { extendSpan, type WatchSpan } from './core/watch-span.ts'
+import { isHostSilent } from './host-probe.ts'
 import type { ListedSocket, SocketTable } from './node/socket-table.ts'
 import type { SparedSockets } from './spared-sockets.ts'
 import { inTurn, type Surroundings, type WatchedNameNode } from './watched-name-node.ts'
 
-/** A host is silent if it neither accepts nor refuses a connection within this time. */
-const SILENCE_MS = 300
 export const REQUEST_INTERVAL_MS = 1_000
 /** How long an inquiry waits for a NameNode whose last answer was not "active". */
 const ANSWER_MS = 1_000
@@ -185,18 +184,12 @@ export class NameserviceWatch {
     return { isInSafeMode, isRouter }
   }
 
-  /** Tries a new connection to the peer of each socket. The kernel of a busy NameNode accepts it. */
+  /** Tries a new connection to the peer of each socket. */
   async #findSilent(sockets: readonly ListedSocket[]): Promise<ReadonlySet<string>> {
     const peers = new Map(sockets.map(({ remote }) => [formatAddress(remote), remote]))
     const silent = new Set<string>()
     const tries = [...peers].map(async ([text, address]) => {
-      try {
-        const link = await this.#options.runtime.network.connect(address, { timeoutMs: SILENCE_MS })
-        link.close()
-      } catch (error) {
-        if (!(error instanceof NetworkError)) throw error
-        if (isSilence(error)) silent.add(text)
-      }
+      if (await isHostSilent(this.#options.runtime.network, address)) silent.add(text)
     })
     await Promise.all(tries)
     return silent

@@ -12,6 +12,7 @@ import type { IpcClient, IpcErrorCode, ServiceState } from '@baton/hadoop'
 import { ipv6Groups, isSilence, NetworkError } from '@baton/runtime'
 import type { Address, RepeatedWarnings, Runtime } from '@baton/runtime'
 import type { ActivePeriod, ClientSocket } from './core/reset-decision.ts'
+import { isHostSilent } from './host-probe.ts'
 import type { ListedSocket } from './node/socket-table.ts'
 
 /** A NameNode that has left a request unanswered for this long is worth asking the others about. */
@@ -48,6 +49,8 @@ export class WatchedNameNode {
   inactiveMs = -Infinity
   lastRequestMs = -Infinity
   isAsking = false
+  /** What became of the last new connection since the NameNode's last answer. */
+  host: 'unknown' | 'answers' | 'silent' = 'unknown'
   readonly #world: Surroundings
   #ips: ReadonlySet<string> = new Set()
   #unansweredSinceMs = Infinity
@@ -69,8 +72,9 @@ export class WatchedNameNode {
 
   /**
    * Returns this NameNode as another network namespace starts to watch it. The copy has the addresses
-   * and the NameNode's past answers, but nothing about its silence. If one of that namespace's
-   * `sockets` has heard from it while it was overdue here, the answer "active" may be outdated.
+   * and the NameNode's past answers, but nothing about its silence. The answer "active" is left out if
+   * the NameNode may have stepped down unheard: its host is silent here, or one of that namespace's
+   * `sockets` has heard from it while it was overdue here.
    */
   copyFor(world: Surroundings, sockets: readonly ListedSocket[]): WatchedNameNode {
     const copy = new WatchedNameNode(this.id, this.address, world)
@@ -80,7 +84,7 @@ export class WatchedNameNode {
     )
     copy.#ips = this.#ips
     copy.inactiveMs = this.inactiveMs
-    copy.activePeriod = hasSpokenSince ? undefined : this.activePeriod
+    copy.activePeriod = this.host === 'silent' || hasSpokenSince ? undefined : this.activePeriod
     return copy
   }
 
@@ -105,6 +109,11 @@ export class WatchedNameNode {
       if (!(error instanceof NetworkError)) throw error
       this.#warn('cannot look up the host of a NameNode; check dfs.namenode.rpc-address', error)
     }
+  }
+
+  async probeHost(): Promise<void> {
+    const isSilent = await isHostSilent(this.#world.runtime.network, this.address)
+    this.host = isSilent ? 'silent' : 'answers'
   }
 
   askState(): Promise<ServiceState | undefined> {
@@ -156,6 +165,7 @@ export class WatchedNameNode {
     try {
       const answer = await send(this.lastRequestMs)
       this.#unansweredSinceMs = Infinity
+      this.host = 'unknown'
       return answer
     } catch (error) {
       return this.#failed(error)
@@ -166,8 +176,10 @@ export class WatchedNameNode {
 
   #failed(error: unknown): undefined {
     if (isTooBusy(error)) this.#unansweredSinceMs = Infinity
+    if (error instanceof IpcError && isSilence(error.cause)) this.host = 'silent'
     if (error instanceof IpcError && (TIMEOUTS.has(error.code) || isSilence(error.cause))) return
     this.#unansweredSinceMs = Infinity
+    this.host = 'unknown'
     if (error instanceof IpcError && error.code === 'refused') this.activePeriod = undefined
     if (error instanceof IpcError && DOWN.has(error.code)) return
     if (error instanceof RemoteException && error.className === TRY_LATER) return

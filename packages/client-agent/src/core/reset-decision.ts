@@ -132,7 +132,7 @@ export function decideReset(
   if (rival !== undefined) return keep('severalActive')
   const isHostSilent = evidence.silentAddresses.has(formatAddress(socket.remote))
   const seemsReplaced = wasReplaced(nameNode, successor, evidence.watchedSinceMs)
-  const isReplaced = seemsReplaced && nowMs - evidence.twoActiveMs > TWO_ACTIVE_MINUTES * 60_000
+  const isReplaced = seemsReplaced && !hadTwoActiveLately(evidence, nowMs)
   if (!isHostSilent && !isReplaced) return keep(seemsReplaced ? 'twoWereActive' : 'busy')
   const current = evidence.current.find(({ cookie }) => cookie === socket.cookie)
   if (current === undefined) return keep('ended')
@@ -154,6 +154,11 @@ export function showsTwoActive(periods: readonly ActivePeriod[], sinceMs: number
   const outlasts = (one: ActivePeriod, other: ActivePeriod): boolean =>
     one.lastRequestMs > Math.max(other.firstAnswerMs, sinceMs)
   return periods.some(a => periods.some(b => a !== b && outlasts(a, b) && outlasts(b, a)))
+}
+
+/** While this holds, a NameNode whose host answers does not count as replaced. */
+export function hadTwoActiveLately(seen: Pick<Evidence, 'twoActiveMs'>, nowMs: number): boolean {
+  return nowMs - seen.twoActiveMs <= TWO_ACTIVE_MINUTES * 60_000
 }
 
 /** True if the agent has seen `other` take the role from `silent`, which does not answer any more. */
