@@ -203,11 +203,10 @@ describe("one namespace's view decides nothing for another:", () => {
   test('a pod that has heard from a busy NameNode lately does not rely on what the agent heard long ago', async () => {
     const { sim, nodes, pods, connected, takeOver } = await world(['app'])
     pods.app.open.clear()
-    sim.network.cut('node', 'nn1')
+    sim.network.isolate('node')
     await takeOver()
-    await sim.runFor(60_000)
     nodes.nn1.process.pause()
-    pods.app.connect('nn1', { receivedBytes: 100, quietMs: 2_000 })
+    pods.app.connect('nn1', { receivedBytes: 100, quietMs: 2_000, isRetransmitting: true })
     await sim.runFor(30_000)
     expect(connected()).toEqual(['app'])
   })
