@@ -116,6 +116,8 @@ const STOPPING = { graceSeconds: 1 }
 test.for([
   ['still shows its last report', {}],
   ['has not ended a deleted pod long after the grace period', { graceSeconds: -100 }],
+  ['last reported a NameNode that was starting', { ready: false, graceSeconds: -100 }],
+  ['last reported a NameNode that had exited', { state: TERMINATED, graceSeconds: -100 }],
   ['was deleted, so that its pods count as failed', { phase: 'Failed', graceSeconds: -100 }],
 ] as const)('a lost node is switched off if it %s', async ([, facts]) => {
   const ended = await runScript('power-off.sh', [facts])

@@ -30,6 +30,9 @@ field() { sed -n "s/^    \"$1\": \"\(.*\)\".*/\1/p" <<<"$description"; }
 # Succeeds if the kubelet reports this state of the NameNode's container.
 is_in_state() { [[ $container == *$'"state": {\n          "'$1'"'* ]]; }
 
+# A container is ready once its RPC port is open.
+is_ready() { is_in_state running && [[ $container == *'"ready": true'* ]]; }
+
 # Kubernetes also marks the pods of a deleted node as failed, but leaves their containers running.
 has_ended() { [[ $(field phase) =~ Succeeded|Failed ]] && is_in_state terminated; }
 
@@ -56,8 +59,9 @@ if [[ ${1:-} != --in-any-state ]]; then
     has_ended || spare "Kubernetes is stopping or has replaced the pod $pod"
   fi
   ! has_ended || spare "the kubelet of $node has ended the pod $pod" 3
-  # A container is ready once its RPC port is open. The last report from a lost node stays as it is.
-  if ! is_in_state running || [[ $container != *'"ready": true'* ]]; then
+  # The last report from a lost node stays as it is, even if the NameNode was starting then. But
+  # Kubernetes deletes the pods of such a node, and that deletion is overdue if we get here.
+  if ! is_ready && [[ ! $(field deletionTimestamp) || $(field phase) == Pending ]]; then
     spare "the NameNode in the pod $pod has exited or is starting"
   fi
 fi
