@@ -104,7 +104,7 @@ test('every command and long option in the manual exists', () => {
 
 test("the manual sends no operator to a developers' page", () => {
   // The library's pages are for its users, and the benchmarks' page has the published figures.
-  const isForUsers = /^(deploy\/|(packages\/(client|recipes|diagnosis)|test\/bench)\/README)/
+  const isForUsers = /^(deploy\/|(packages\/(client|recipes)|test\/bench)\/README)/
   const wrong = findWrong(MANUAL, /\]\(([\w./-]+\.md)/g, ([, file], page) =>
     isForUsers.test(join(dirname(page), file)),
   )
