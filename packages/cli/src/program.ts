@@ -1,5 +1,6 @@
 /** Declares `baton` itself, and runs a command line. */
-import { batonCmdOnOne, BUILD, nearest, unmarked } from '@baton/runtime'
+import { batonCmdOnOne } from '@baton/hadoop/cluster-commands'
+import { BUILD, nearest, unmarked } from '@baton/runtime'
 import { UsageError } from '@baton/runtime/command-errors'
 import { DEPLOY_DIRECTORY, versionText } from './shared/about.ts'
 import { BatonCommand, type Context } from './shared/command-line/baton-command.ts'

@@ -1,6 +1,7 @@
 /** Renders the list of failovers, each with its cause and the length of its outage. */
 import type { Failover, Phase } from '@baton/console/web'
-import { batonCmdAt, durationText, maxOf } from '@baton/runtime'
+import { batonCmdAt } from '@baton/hadoop/cluster-commands'
+import { durationText, maxOf } from '@baton/runtime'
 import { withCode } from './advice.ts'
 import { drawing, element, type Child } from './dom.ts'
 import { capital, countText, dayOf, sentence, timeOfDay, unbroken } from './words.ts'

@@ -1,7 +1,8 @@
 /** Renders each update from the console's event stream, and warns if the updates stop. */
 import type { NameserviceStatus } from '@baton/diagnosis/status'
 import type { ConsoleHistory, HeardNameservice } from '@baton/console/web'
-import { ageText, batonCmd, unmarked, visibleText } from '@baton/runtime'
+import { batonCmd } from '@baton/hadoop/cluster-commands'
+import { ageText, unmarked, visibleText } from '@baton/runtime'
 import { actions, stalls } from './actions.ts'
 import { withCode } from './advice.ts'
 import { Connection, type Trouble } from './connection.ts'

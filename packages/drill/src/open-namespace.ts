@@ -6,7 +6,7 @@ import {
   webUrl,
   type WebEndpoint,
 } from '@baton/hadoop'
-import { hdfsCmd } from '@baton/runtime'
+import { hdfsCmd } from '@baton/hadoop/cluster-commands'
 import type { DrillTools } from './drill-tools.ts'
 import { standInNamespace } from './stand-in-namespace.ts'
 import { Refusal } from './core/refusal.ts'

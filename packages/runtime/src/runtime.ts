@@ -1,8 +1,8 @@
-import type { Clock } from './clock.ts'
-import type { Disk } from './disk.ts'
-import type { Exec } from './exec.ts'
-import type { Logger } from './logger.ts'
-import type { Network } from './network.ts'
+import type { Clock } from './time/clock.ts'
+import type { Disk } from './disk/disk.ts'
+import type { Exec } from './processes/exec.ts'
+import type { Logger } from './logging/logger.ts'
+import type { Network } from './network/network.ts'
 import type { Random } from './random.ts'
 
 /**

@@ -1,4 +1,4 @@
-import { unmarked } from '../src/command-spans.ts'
+import { unmarked } from '../src/commands/command-spans.ts'
 
 /** Returns a copy of plain data whose texts read as in a pipe, without the marks of commands. */
 export function asPiped<T>(value: T): T {

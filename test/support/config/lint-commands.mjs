@@ -25,7 +25,7 @@ export const noPlainClusterCommands = {
     const checkText = (node, text) => {
       const [found] = PLAIN.exec(text) ?? []
       if (found === undefined) return
-      const message = `Build "${found}" with a function of runtime/src/cluster-commands.ts.`
+      const message = `Build "${found}" with a function of hadoop/src/conf/cluster-commands.ts.`
       report({ node, message })
     }
     const checkBuilder = node => {

@@ -1,5 +1,5 @@
+import { batonCmdOnOne } from '@baton/hadoop/cluster-commands'
 import { Option } from 'commander'
-import { batonCmdOnOne } from '@baton/runtime'
 import { BatonCommand } from '../shared/command-line/baton-command.ts'
 import { jsonOption, secondsParser } from '../shared/command-line/common-options.ts'
 import type { FailureFields } from '../shared/command-line/json-failure.ts'

@@ -11,7 +11,7 @@ import {
   type NameserviceWatch,
 } from '@baton/diagnosis/status'
 import { isKerberosOn, requireOffered } from '@baton/hadoop'
-import { batonCmd } from '@baton/runtime'
+import { batonCmd } from '@baton/hadoop/cluster-commands'
 import { withTicketLogin } from '@baton/zkfc'
 import { LogQuoter } from '@baton/host/logs/log-quoter'
 import { read } from '@baton/host/access/readable-files'

@@ -3,7 +3,8 @@
  * clients would wait for a dead host is only advice, because a long wait is the safe choice.
  */
 import { ConfigurationError, getNameNodeIds } from '@baton/hadoop'
-import { batonCmdOnOne, cmd, durationText } from '@baton/runtime'
+import { batonCmdOnOne } from '@baton/hadoop/cluster-commands'
+import { cmd, durationText } from '@baton/runtime'
 import {
   applyRules,
   CLIENT_RULES,

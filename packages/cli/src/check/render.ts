@@ -11,7 +11,7 @@ import {
   type Finding,
   type Severity,
 } from '@baton/diagnosis/check'
-import { batonCmd } from '@baton/runtime'
+import { batonCmd } from '@baton/hadoop/cluster-commands'
 import { renderLogs } from '../shared/reports/render-logs.ts'
 import { describeFacts } from '../shared/reports/render-status.ts'
 import { locateManual } from '../shared/about.ts'

@@ -1,7 +1,8 @@
 import type { ConsoleHistory, ConsoleSource } from '@baton/console/web'
 import { atMostEvery, type NameserviceStatus } from '@baton/diagnosis/status'
 import { ConfigurationError, type Configuration } from '@baton/hadoop'
-import { batonCmd, type Clock } from '@baton/runtime'
+import { batonCmd } from '@baton/hadoop/cluster-commands'
+import type { Clock } from '@baton/runtime'
 
 const READ_EVERY_MS = 3_000
 

@@ -1,5 +1,5 @@
+import { batonCmd } from '@baton/hadoop/cluster-commands'
 import { Option } from 'commander'
-import { batonCmd } from '@baton/runtime'
 import { BatonCommand } from '../shared/command-line/baton-command.ts'
 import { jsonOption } from '../shared/command-line/common-options.ts'
 

@@ -2,7 +2,7 @@
 import { drillCluster, Refusal, type DrillTools } from '@baton/drill/cluster'
 import type { ClusterDrillKind } from '@baton/drill'
 import { confirm } from '@baton/hadoop'
-import { batonCmd } from '@baton/runtime'
+import { batonCmd } from '@baton/hadoop/cluster-commands'
 import { CommandFailure } from '@baton/runtime/command-errors'
 import { printResult } from '../shared/reports/demo-report.ts'
 import { unlessInterrupted, userName } from '../shared/io/cli-io.ts'

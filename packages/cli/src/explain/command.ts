@@ -1,4 +1,4 @@
-import { batonCmd } from '@baton/runtime'
+import { batonCmd } from '@baton/hadoop/cluster-commands'
 import { BatonCommand } from '../shared/command-line/baton-command.ts'
 import {
   countParser,

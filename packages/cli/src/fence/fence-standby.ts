@@ -3,9 +3,10 @@
  * its user. No daemon takes part, so nobody can request this over the network.
  */
 import { judgeTestFence, type FenceScope, type FenceVerdict } from '@baton/diagnosis/spare'
+import { batonCmd } from '@baton/hadoop/cluster-commands'
 import { needsHost } from '@baton/zkfc'
 import { confirm, requireOffered } from '@baton/hadoop'
-import { batonCmd, formatAddress, NetworkError, sleep } from '@baton/runtime'
+import { formatAddress, NetworkError, sleep } from '@baton/runtime'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import { unlessInterrupted } from '../shared/io/cli-io.ts'
 import { queryStanding, queryStatuses, withWatches } from '../shared/cluster/watches.ts'

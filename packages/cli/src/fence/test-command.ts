@@ -1,4 +1,4 @@
-import { batonCmdOnOne, withSudo } from '@baton/runtime'
+import { batonCmdOnOne, withSudo } from '@baton/hadoop/cluster-commands'
 import { BatonCommand } from '../shared/command-line/baton-command.ts'
 import { jsonOption, nameserviceOption } from '../shared/command-line/common-options.ts'
 

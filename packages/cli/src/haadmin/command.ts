@@ -1,4 +1,5 @@
-import { batonCmdOnOne, cmd, markQuoted } from '@baton/runtime'
+import { batonCmdOnOne } from '@baton/hadoop/cluster-commands'
+import { cmd, markQuoted } from '@baton/runtime'
 import { BatonCommand } from '../shared/command-line/baton-command.ts'
 import { COMMANDS } from './haadmin-usage.ts'
 

@@ -1,7 +1,8 @@
 /** The context of a haadmin invocation, and the steps that several commands share. */
 import { commandCompleter, getNameNodeIds, isAutomaticFailoverEnabled } from '@baton/hadoop'
 import type { Configuration, HaTarget, RequestSource } from '@baton/hadoop'
-import { batonCmdAt, batonCmdOnOne, type Runtime } from '@baton/runtime'
+import { batonCmdAt, batonCmdOnOne } from '@baton/hadoop/cluster-commands'
+import type { Runtime } from '@baton/runtime'
 import { END_STATE, type HaCalls, type Transition } from '@baton/zkfc/manual-failover/ha-calls'
 import { resolveTarget, targetText } from '@baton/zkfc/manual-failover/ha-target'
 import { CommandFailure } from '@baton/runtime/command-errors'

@@ -1,6 +1,7 @@
 /** What is left for the operator to do after the automatic actions of a change. */
+import { batonCmd } from '@baton/hadoop/cluster-commands'
 import type { AutomaticAction, ControllerEvent, RoleChange } from '@baton/zkfc'
-import { batonCmd, cmd } from '@baton/runtime'
+import { cmd } from '@baton/runtime'
 
 const NEVER_CONTINUE = `Never continue it by hand (${cmd`kill -CONT`})`
 

@@ -11,8 +11,8 @@ import {
   zkfcAddress,
   type Configuration,
 } from '@baton/hadoop'
+import { batonCmd } from '@baton/hadoop/cluster-commands'
 import type { Address } from '@baton/runtime'
-import { batonCmd } from '@baton/runtime'
 import { ControlClient, type ControllerEvent } from '@baton/zkfc'
 import type { CliIo } from '../shared/io/cli-io.ts'
 import { openReadingLogin, type Login } from '../shared/cluster/command-login.ts'

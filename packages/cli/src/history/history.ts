@@ -1,9 +1,9 @@
 /** `baton history` and `baton explain`: show which NameNode became active when, and why. */
 import { commandCompleter, getNameServiceIds, completeFields } from '@baton/hadoop'
 import type { Configuration } from '@baton/hadoop'
+import { batonCmd, inBackticks } from '@baton/hadoop/cluster-commands'
 import { actionIn, listStalls, roleChanges, type AutomaticAction } from '@baton/zkfc'
 import { collectEvents, type Collected } from '@baton/diagnosis/history/collect-events'
-import { batonCmd, inBackticks } from '@baton/runtime'
 import { printWarnings, type CliIo } from '../shared/io/cli-io.ts'
 import { GIVE_CONF, missingConfigurationHint } from '../shared/cluster/load-configuration.ts'
 import { loadNearest } from '../shared/cluster/load-nearest.ts'

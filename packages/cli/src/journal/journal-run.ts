@@ -12,9 +12,10 @@ import {
   requireOffered,
 } from '@baton/hadoop'
 import type { Configuration, LogIn } from '@baton/hadoop'
+import type { BuiltCommand } from '@baton/hadoop/cluster-commands'
 import { httpFetch, resolveJournalNodes, peersOf, withNameService } from '@baton/journal'
 import type { JournalPeers, PeerJournal, PeerTools, SegmentFetch, SilentPeer } from '@baton/journal'
-import { NetworkError, type BuiltCommand } from '@baton/runtime'
+import { NetworkError } from '@baton/runtime'
 import type { Runtime } from '@baton/runtime'
 import { IdleConnections } from '@baton/runtime/http-client'
 import { askAll } from '@baton/journal/inspection/ask-all'

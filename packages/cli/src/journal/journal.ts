@@ -1,7 +1,8 @@
 /** `baton journal`: inspects the edit log of a nameservice without changing it. */
 import { ConfigurationError } from '@baton/hadoop'
+import { batonCmd } from '@baton/hadoop/cluster-commands'
 import { EditLogError, FetchError, JournalError, QuorumError } from '@baton/journal'
-import { batonCmd, DiskError } from '@baton/runtime'
+import { DiskError } from '@baton/runtime'
 import { InputError, UnusableArgument } from '@baton/runtime/command-errors'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import type { Handler } from '../shared/command-line/invocation.ts'

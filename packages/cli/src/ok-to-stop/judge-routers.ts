@@ -1,7 +1,8 @@
 /** Judges whether the Routers' clients can do without this host. */
 import type { Obstacle, StopVerdict } from '@baton/diagnosis/spare'
 import { hasLocalAddress, type Configuration } from '@baton/hadoop'
-import { batonCmd, cmd, NetworkError, parseAddress } from '@baton/runtime'
+import { batonCmd } from '@baton/hadoop/cluster-commands'
+import { cmd, NetworkError, parseAddress } from '@baton/runtime'
 import { identifyNameservices, isSilent, routersAmong } from '../shared/cluster/routers.ts'
 import type { CliIo } from '../shared/io/cli-io.ts'
 

@@ -1,6 +1,6 @@
 import { Configuration } from '@baton/hadoop'
+import { batonCmdOnOne } from '@baton/hadoop/cluster-commands'
 import { NamespaceProtocol } from '@baton/reference-namenode'
-import { batonCmdOnOne } from '@baton/runtime'
 import { beforeAll, expect, test } from 'vitest'
 import { ThreeHosts } from '../../../../test/simulated/worlds/spare/three-hosts.ts'
 import { asPiped } from '../../../runtime/test/as-piped.ts'

@@ -1,14 +1,8 @@
 /** `baton pause`, `baton resume` and `baton retry`, which send requests to the controllers. */
 import { adviceOnRights } from '@baton/diagnosis/status'
 import { commandCompleter, isDenial, requireOffered } from '@baton/hadoop'
-import {
-  batonCmd,
-  batonCmdOnOne,
-  inBackticks,
-  minuteText,
-  sleep,
-  type Address,
-} from '@baton/runtime'
+import { batonCmd, batonCmdOnOne, inBackticks } from '@baton/hadoop/cluster-commands'
+import { minuteText, sleep, type Address } from '@baton/runtime'
 import {
   causeOfPause,
   describeEndOfPause,

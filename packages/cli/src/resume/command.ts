@@ -1,4 +1,4 @@
-import { batonCmd, batonCmdOnOne } from '@baton/runtime'
+import { batonCmd, batonCmdOnOne } from '@baton/hadoop/cluster-commands'
 import { BatonCommand } from '../shared/command-line/baton-command.ts'
 import { jsonOption, nameserviceOption } from '../shared/command-line/common-options.ts'
 

@@ -1,4 +1,4 @@
-import { batonCmd, batonCmdOnOne, withSudo } from '@baton/runtime'
+import { batonCmd, batonCmdOnOne, withSudo } from '@baton/hadoop/cluster-commands'
 import { BatonCommand } from '../shared/command-line/baton-command.ts'
 import { jsonOption, nameserviceOption } from '../shared/command-line/common-options.ts'
 import { WHEN_TO_USE } from '../shared/command-line/when-to-use.ts'

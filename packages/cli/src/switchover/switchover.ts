@@ -2,7 +2,8 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { lastActivationMs, type NameserviceStatus } from '@baton/diagnosis/status'
 import { getNameNodeIds, isAutomaticFailoverEnabled } from '@baton/hadoop'
-import { batonCmd, batonCmdAt, batonCmdOnOne, durationText, minuteText } from '@baton/runtime'
+import { batonCmd, batonCmdAt, batonCmdOnOne } from '@baton/hadoop/cluster-commands'
+import { durationText, minuteText } from '@baton/runtime'
 import { warnOfLongReason, describeFencing, roleChanges } from '@baton/zkfc'
 import {
   isLagRefused,

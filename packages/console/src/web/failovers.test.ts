@@ -1,5 +1,6 @@
 import { Configuration } from '@baton/hadoop'
-import { batonCmdOnOne, cmd, inBackticks, splitAtCommands, unmarked } from '@baton/runtime'
+import { batonCmdOnOne, inBackticks } from '@baton/hadoop/cluster-commands'
+import { cmd, splitAtCommands, unmarked } from '@baton/runtime'
 import { expect, test } from 'vitest'
 import { buildConsoleHistory, withCompleteCommands } from './failovers.ts'
 

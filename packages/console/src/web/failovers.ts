@@ -1,6 +1,7 @@
 /** Turns the controllers' events into the page's list of failovers and their phases. */
 import { commandCompleter, completeFields, Configuration } from '@baton/hadoop'
-import { batonCmd, durationText } from '@baton/runtime'
+import { batonCmd } from '@baton/hadoop/cluster-commands'
+import { durationText } from '@baton/runtime'
 import {
   describeChange,
   describeClientWait,

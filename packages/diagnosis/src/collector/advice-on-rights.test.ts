@@ -1,5 +1,5 @@
 import { Configuration } from '@baton/hadoop'
-import { batonCmd } from '@baton/runtime'
+import { batonCmd } from '@baton/hadoop/cluster-commands'
 import { expect, test } from 'vitest'
 import { adviceOnRights } from './advice-on-rights.ts'
 import { asPiped } from '../../../runtime/test/as-piped.ts'

@@ -1,5 +1,6 @@
 import { isKerberosOn, type Configuration } from '@baton/hadoop'
-import { batonCmd, hdfsAccountCmd, shellWord, withSudo } from '@baton/runtime'
+import { batonCmd, hdfsAccountCmd, withSudo } from '@baton/hadoop/cluster-commands'
+import { shellWord } from '@baton/runtime'
 import type { Caller } from '../core/facts/facts.ts'
 
 /**

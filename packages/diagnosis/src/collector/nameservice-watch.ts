@@ -22,15 +22,9 @@ import {
   type WebAccess,
   type WebEndpoint,
 } from '@baton/hadoop'
+import type { BuiltCommand } from '@baton/hadoop/cluster-commands'
 import { resolveJournalNodes, peersOf, type JournalPeers } from '@baton/journal'
-import {
-  assert,
-  formatAddress,
-  isIpLiteral,
-  NetworkError,
-  parseAddress,
-  type BuiltCommand,
-} from '@baton/runtime'
+import { assert, formatAddress, isIpLiteral, NetworkError, parseAddress } from '@baton/runtime'
 import type { Address, GetWebTicket, Network, Runtime } from '@baton/runtime'
 import {
   ControlClient,

@@ -1,13 +1,7 @@
+import { hdfsAccountCmd, inBackticks } from '@baton/hadoop/cluster-commands'
 import { REDIS_URL } from '@baton/notifications/settings'
 import { getNameNodeIds, getNameServiceIds, type Configuration } from '@baton/hadoop'
-import {
-  DiskError,
-  hdfsAccountCmd,
-  inBackticks,
-  NetworkError,
-  parseAddress,
-  type Runtime,
-} from '@baton/runtime'
+import { DiskError, NetworkError, parseAddress, type Runtime } from '@baton/runtime'
 import { eventWithoutOutput, mergeEvents, readEventFiles, stateDirectories } from '@baton/zkfc'
 import type { ControllerEvent, NameNodeIds } from '@baton/zkfc'
 

@@ -13,7 +13,7 @@ import {
   zkfcAddress,
 } from '@baton/hadoop'
 import type { NameserviceStatus } from '@baton/diagnosis/status'
-import { batonCmd } from '@baton/runtime'
+import { batonCmd } from '@baton/hadoop/cluster-commands'
 import type { Preflight } from '@baton/diagnosis/switchover'
 import { signalProcess } from '@baton/runtime/node/own-processes'
 import { CommandFailure } from '@baton/runtime/command-errors'

@@ -1,22 +1,19 @@
 import { expect, test } from 'vitest'
+import { cmd, splitAtCommands, unmarked, unquoted } from '@baton/runtime'
+import { commandCompleter } from './advised-commands.ts'
 import {
   batonCmd,
   batonCmdAt,
   batonCmdOnOne,
   clusterCmd,
-  cmd,
   hdfsAccountCmd,
   hdfsCmd,
   hdfsCmdAt,
   inBackticks,
   launchedBy,
-  splitAtCommands,
-  unmarked,
-  unquoted,
   withSudo,
   zkfcCmd,
-} from '@baton/runtime'
-import { commandCompleter } from './advised-commands.ts'
+} from './cluster-commands.ts'
 import { Configuration } from './configuration.ts'
 
 function site(nameservices, defaultFs, origin = {}) {

@@ -4,7 +4,8 @@
  * The program that shows the advice renders each built command with the nameservice, the configuration
  * and the account. Users' text and quoted logs have no built commands, and stay as they are.
  */
-import { renderCommands, shellWord, type ClusterCommand, type ReaderOptions } from '@baton/runtime'
+import { shellWord } from '@baton/runtime'
+import { renderCommands, type ClusterCommand, type ReaderOptions } from './cluster-commands.ts'
 import type { Configuration } from './configuration.ts'
 import { markSentAdvice } from './sent-advice.ts'
 

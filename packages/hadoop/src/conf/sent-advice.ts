@@ -1,4 +1,5 @@
-import { batonCmd, batonCmdOnOne, hdfsCmd, inBackticks, unmarked, zkfcCmd } from '@baton/runtime'
+import { unmarked } from '@baton/runtime'
+import { batonCmd, batonCmdOnOne, hdfsCmd, inBackticks, zkfcCmd } from './cluster-commands.ts'
 
 /**
  * The advice with commands that daemons store or send. It travels without marks, because any release

@@ -1,7 +1,7 @@
 /** Reads JMX beans from `/jmx` on the web port of a Hadoop server (Java `JMXJsonServlet`). */
-import { batonCmdOnOne } from '@baton/runtime'
 import { askHttp, HttpError } from '@baton/runtime/http-client'
 import type { HttpAccess } from '@baton/runtime'
+import { batonCmdOnOne } from '../conf/cluster-commands.ts'
 
 /** The attributes of a bean, by name. */
 export type Bean = Readonly<Record<string, unknown>>

@@ -9,7 +9,8 @@ import {
   hadoopDefault,
   type Identity,
 } from '@baton/hadoop'
-import { batonCmd, DiskError, type Disk } from '@baton/runtime'
+import { batonCmd } from '@baton/hadoop/cluster-commands'
+import { DiskError, type Disk } from '@baton/runtime'
 import { ConfigError, readZooCfg, type ServerConfig } from '@baton/server'
 import { SITE_FILES } from '../configuration/installed-configuration.ts'
 import { CannotFollow } from '../units/unit-files.ts'

@@ -1,6 +1,6 @@
 /** Follows a unit to its account, its variables and its command, as systemd does at a start. */
 import { basename, resolve } from 'node:path'
-import { batonCmd, withSudo } from '@baton/runtime'
+import { batonCmd, withSudo } from '@baton/hadoop/cluster-commands'
 import { findLogin } from '../access/accounts.ts'
 import type { HostReader } from '../access/host-reader.ts'
 import { CannotFollow } from '../units/unit-files.ts'

@@ -2,7 +2,8 @@
  * Compares the segment lists of JournalNodes: finds the ranges of edits to compare, and the
  * segments that are missing. This module does no I/O.
  */
-import { batonCmd, cmd, formatAddress, hdfsCmd, hdfsCmdAt, maxOf, minOf } from '@baton/runtime'
+import { batonCmd, hdfsCmd, hdfsCmdAt } from '@baton/hadoop/cluster-commands'
+import { cmd, formatAddress, maxOf, minOf } from '@baton/runtime'
 import type { PeerJournal, SilentPeer } from '../journal-node/sync/journal-peers.ts'
 import { majorityOf } from './writer/quorum-call.ts'
 

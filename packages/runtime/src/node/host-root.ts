@@ -7,7 +7,7 @@
  */
 import { accessSync, constants } from 'node:fs'
 import { delimiter, join } from 'node:path'
-import type { Disk } from '../disk.ts'
+import type { Disk } from '../disk/disk.ts'
 
 type Environment = Readonly<Record<string, string | undefined>>
 

@@ -1,7 +1,7 @@
 import { performance } from 'node:perf_hooks'
-import type { Cancel, Clock } from '../clock.ts'
-import { INT32_MS_MAX } from '../durations.ts'
-import { AcceptTurns } from './accept-turns.ts'
+import type { Cancel, Clock } from '../time/clock.ts'
+import { INT32_MS_MAX } from '../text/durations.ts'
+import { AcceptTurns } from './network/accept-turns.ts'
 
 /**
  * Calls `run` after at least `delayMs`. Node's timers count whole milliseconds and may fire up to 1

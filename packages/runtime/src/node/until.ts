@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { CommandFailure } from '../command-errors.ts'
+import { CommandFailure } from '../commands/command-errors.ts'
 
 const POLL_INTERVAL_MS = 10
 const WITHIN_MS = 30_000

@@ -3,7 +3,8 @@
  * a step. If the new daemon fails, the step starts the previous one again. The record is written first
  * and removed last, so the same command can continue after a kill or a power loss.
  */
-import { batonCmd, cmd, messageOf } from '@baton/runtime'
+import { batonCmd } from '@baton/hadoop/cluster-commands'
+import { cmd, messageOf } from '@baton/runtime'
 import { findDaemons, processesOf, type Daemon, type Recognized } from '@baton/host/daemons/daemons'
 import { allFlags, ATTACH_FLAG } from '@baton/host/daemons/flags'
 import { CommandFailure } from '@baton/runtime/command-errors'

@@ -1,5 +1,6 @@
 /** Names the cluster's next step of an adoption or of the way back. */
-import { batonCmd, cmd, shellWord } from '@baton/runtime'
+import { batonCmd } from '@baton/hadoop/cluster-commands'
+import { cmd, shellWord } from '@baton/runtime'
 import type { ClusterStanding, MemberStanding, NameserviceStanding } from '@baton/diagnosis/spare'
 import type { Daemon } from '@baton/host/daemons/daemons'
 import { BY_HAND, sectionForSeveral } from './by-hand.ts'

@@ -1,8 +1,10 @@
 /** Turns a survey into the steps of an adoption or of the way back, or into the reasons against it. */
 import { UPGRADING } from '@baton/diagnosis/spare'
-import { batonCmd, cmd, restartsAfterFailure } from '@baton/runtime'
+import { batonCmd } from '@baton/hadoop/cluster-commands'
+import { cmd } from '@baton/runtime'
 import type { Daemon } from '@baton/host/daemons/daemons'
 import type { SideEffect } from '@baton/host/daemons/side-effects'
+import { restartsAfterFailure } from '@baton/zkfc'
 import { describeStart, type StartRecord } from '../operations/start-record.ts'
 import { BY_HAND, sectionForSeveral } from './by-hand.ts'
 import { hasMonitoring, lostProtections } from './identity.ts'

@@ -7,7 +7,7 @@ import type {
   NameserviceStanding,
 } from '@baton/diagnosis/spare'
 import { commandCompleter, Configuration } from '@baton/hadoop'
-import { batonCmd } from '@baton/runtime'
+import { batonCmd } from '@baton/hadoop/cluster-commands'
 import type { Failed } from './cluster.ts'
 import { NOUNS, type Part, type Refusal } from './parts.ts'
 

@@ -1,4 +1,4 @@
-import { batonCmdOnOne } from '@baton/runtime'
+import { batonCmdOnOne } from '@baton/hadoop/cluster-commands'
 
 /** The causes for which the lease can be off although the NameNode could be frozen, with remedies. */
 export type LeaseFault = keyof typeof LEASE_ADVICE

@@ -1,10 +1,5 @@
-import {
-  batonCmd,
-  type ExecOptions,
-  type ExecResult,
-  type Logger,
-  type Runtime,
-} from '@baton/runtime'
+import { batonCmd } from '@baton/hadoop/cluster-commands'
+import type { ExecOptions, ExecResult, Logger, Runtime } from '@baton/runtime'
 import { flag, readSetting, row, type Setting } from '@baton/runtime/settings'
 import type {
   FenceAttempt,

@@ -1,4 +1,5 @@
-import { batonCmd, inBackticks, messageOf, withFile } from '@baton/runtime'
+import { batonCmd, inBackticks } from '@baton/hadoop/cluster-commands'
+import { messageOf, withFile } from '@baton/runtime'
 import type { DiskFile, Runtime } from '@baton/runtime'
 import { decodeJson } from '../storage/stored-json.ts'
 import type { ControllerEvent, EventListener } from '../core/events.ts'

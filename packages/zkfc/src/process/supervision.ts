@@ -1,7 +1,8 @@
 /** Finds out whether anything would restart a NameNode that is killed or exits in a failover. */
-import { restartsAfterFailure, type Exec } from '@baton/runtime'
+import type { Exec } from '@baton/runtime'
 import { readUnit } from '@baton/runtime/unit-properties'
 import { numbersOf, systemdGroupIn } from '@baton/runtime/proc/process-files'
+import { restartsAfterFailure } from './restart-setting.ts'
 
 const ANSWER_WITHIN_MS = 5_000
 /** A shell that runs a script may be a loop that restarts the NameNode, but a login shell is not. */

@@ -1,4 +1,5 @@
-import { batonCmd, batonCmdOnOne, inBackticks, markQuoted, zkfcCmd } from '@baton/runtime'
+import { batonCmd, batonCmdOnOne, inBackticks, zkfcCmd } from '@baton/hadoop/cluster-commands'
+import { markQuoted } from '@baton/runtime'
 import { describeWithoutId, describePause, describeSilence, timeOfDay } from '../core/events.ts'
 import type { ControllerEvent, FailureKind } from '../core/events.ts'
 import { describeStep } from '../core/fencing/fence-results.ts'

@@ -13,7 +13,7 @@ import {
   checkTls,
   connectSecurely,
   tlsFault,
-} from '../../../../packages/runtime/src/node/node-tls.ts'
+} from '../../../../packages/runtime/src/node/tls/node-tls.ts'
 import { run } from '../../../support/child.ts'
 import { javaCommand, QUICK_JAVA } from '../../../support/java.ts'
 import { ROOT, temporaryDirectory } from '../../../support/paths.ts'

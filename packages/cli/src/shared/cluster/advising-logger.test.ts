@@ -1,6 +1,7 @@
 import { Configuration } from '@baton/hadoop'
+import { batonCmdOnOne } from '@baton/hadoop/cluster-commands'
 import { expect, test } from 'vitest'
-import { batonCmdOnOne, unmarked } from '@baton/runtime'
+import { unmarked } from '@baton/runtime'
 import { advisingLogger } from './advising-logger.ts'
 import { nameserviceOfJournal } from './journal-nameservice.ts'
 

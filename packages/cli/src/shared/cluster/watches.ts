@@ -20,8 +20,9 @@ import {
   ownNameServiceIds,
   type Configuration,
 } from '@baton/hadoop'
+import type { BuiltCommand } from '@baton/hadoop/cluster-commands'
 import { findPortOwners } from '@baton/host/daemons/port-owners'
-import { limitLookups, type BuiltCommand } from '@baton/runtime'
+import { limitLookups } from '@baton/runtime'
 import { startInDemo } from '@baton/demo/running'
 import { userName, type CliIo } from '../io/cli-io.ts'
 import { LOOKUPS_MS, openReadingLogin, type Login } from './command-login.ts'

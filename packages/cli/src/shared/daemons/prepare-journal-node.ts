@@ -7,8 +7,9 @@ import { requireOffered, type Configuration } from '@baton/hadoop'
 import { openWebPorts, readJournalNodeConfig, secureJournalNode } from '@baton/journal'
 import type { JournalNodeConfig } from '@baton/journal'
 import type { Runtime, StartHttp, TlsSource } from '@baton/runtime'
-import { attachedNetworksOf, nodeHttp } from '@baton/runtime/node'
+import { nodeHttp } from '@baton/runtime/node'
 import { userName, type CliIo } from '../io/cli-io.ts'
+import { attachedNetworksOf } from './attached-networks.ts'
 import { refuseOtherSpellings } from './edits-spelling.ts'
 
 /** Reads the part of the configuration that needs no further file. */

@@ -1,6 +1,7 @@
 /** Formats the lines that a finding quotes from logs. */
 import type { DaemonLog, Found, LogQuote } from '@baton/diagnosis/findings'
-import { batonCmd, cmd } from '@baton/runtime'
+import { batonCmd } from '@baton/hadoop/cluster-commands'
+import { cmd } from '@baton/runtime'
 import { wrap, type Page } from '../io/text-page.ts'
 
 const LEVEL_WORDS = { error: 'ERROR', warning: 'WARN' } as const

@@ -1,7 +1,8 @@
 /** Asks the controllers for a failover, and waits until they have finished. */
 import type { NameserviceStatus } from '@baton/diagnosis/status'
 import { CONTROLLER_KEYS, HAADMIN_KEYS, isDenial, zkfcAddress } from '@baton/hadoop'
-import { batonCmd, durationText, sleep } from '@baton/runtime'
+import { batonCmd } from '@baton/hadoop/cluster-commands'
+import { durationText, sleep } from '@baton/runtime'
 import { ControlClient } from '@baton/zkfc'
 import { CONTROL_LIMITS, isActive, type Tools } from './tools.ts'
 import { ASIDE } from '../io/cli-io.ts'

@@ -12,7 +12,8 @@ import {
   type Configuration,
   type IpcClient,
 } from '@baton/hadoop'
-import { assert, type BuiltCommand, type Runtime } from '@baton/runtime'
+import type { BuiltCommand } from '@baton/hadoop/cluster-commands'
+import { assert, type Runtime } from '@baton/runtime'
 import { formatCallerContext, ControlClient, type ControllerEvent } from '@baton/zkfc'
 import { collectEvents } from '@baton/diagnosis/history/collect-events'
 import type { CliIo } from '../io/cli-io.ts'

@@ -2,14 +2,8 @@
 import { parseConnectString, saslServerPrincipal, withTls, type ServiceNames } from '@baton/client'
 import { ConfigurationError } from '@baton/hadoop'
 import type { Configuration, InitiatorCredential, LogIn } from '@baton/hadoop'
-import {
-  cmd,
-  formatAddress,
-  zkfcCmd,
-  type Address,
-  type Runtime,
-  type TlsSource,
-} from '@baton/runtime'
+import { zkfcCmd } from '@baton/hadoop/cluster-commands'
+import { cmd, formatAddress, type Address, type Runtime, type TlsSource } from '@baton/runtime'
 import { withTicketLogin, type HaServiceTarget } from '@baton/zkfc'
 import { chooseConfig } from '../../core/status/evidence/leader-list.ts'
 import { valueOf } from '../../core/facts/answers.ts'

@@ -1,6 +1,6 @@
 /** Finds the settings with which a client cannot follow a failover (Hadoop 3.4 `NameNodeProxiesClient`). */
 import { getNameNodeIds, getNameServiceIds, suffixed, type Configuration } from '@baton/hadoop'
-import { batonCmdOnOne } from '@baton/runtime'
+import { batonCmdOnOne } from '@baton/hadoop/cluster-commands'
 import type { Found } from './findings.ts'
 import { about, findFilesThatSet, nameservicesOf } from './name-nodes.ts'
 

@@ -3,7 +3,8 @@
  * deploy/manual/clients.md explains how a repeated call is confirmed too early.
  */
 import type { Configuration } from '@baton/hadoop'
-import { batonCmdOnOne, cmd, durationText } from '@baton/runtime'
+import { batonCmdOnOne } from '@baton/hadoop/cluster-commands'
+import { cmd, durationText } from '@baton/runtime'
 import {
   callLimits,
   retransmissionsMs,

@@ -1,5 +1,6 @@
 import { Configuration } from '@baton/hadoop'
-import { batonCmd, batonCmdOnOne, unmarked } from '@baton/runtime'
+import { batonCmd, batonCmdOnOne } from '@baton/hadoop/cluster-commands'
+import { unmarked } from '@baton/runtime'
 import { expect, test } from 'vitest'
 import { completeAdvice } from '../advice.ts'
 import { named } from '../subjects.ts'

@@ -1,6 +1,7 @@
 /** Checks the permissions of the keys, passwords and controller state on this host. */
+import { batonCmdOnOne } from '@baton/hadoop/cluster-commands'
 import { FENCING_METHODS_KEY } from '@baton/zkfc'
-import { batonCmdOnOne, cmd } from '@baton/runtime'
+import { cmd } from '@baton/runtime'
 import type { SensitiveFile } from './facts.ts'
 import type { Rule } from './findings.ts'
 import { takesFile } from './password-rules.ts'

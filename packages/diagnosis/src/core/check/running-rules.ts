@@ -1,6 +1,6 @@
 /** The rules that compare the configuration files with the running daemons. */
 import { effectiveKey, suffixed } from '@baton/hadoop'
-import { batonCmd } from '@baton/runtime'
+import { batonCmd } from '@baton/hadoop/cluster-commands'
 import { isSerious } from '../comparison/differences.ts'
 import { explainDifference } from '../comparison/findings.ts'
 import { toCause } from '../findings.ts'

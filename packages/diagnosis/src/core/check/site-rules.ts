@@ -23,8 +23,9 @@ import {
   type Configuration,
   WEB_REFUSAL_ADVICE,
 } from '@baton/hadoop'
+import { batonCmd, batonCmdOnOne } from '@baton/hadoop/cluster-commands'
 import { parseQuorumUri } from '@baton/journal'
-import { batonCmd, batonCmdOnOne, formatAddress, nearest, type Address } from '@baton/runtime'
+import { formatAddress, nearest, type Address } from '@baton/runtime'
 import {
   BadFencingConfigurationError,
   FENCING_METHODS_KEY,

@@ -1,5 +1,5 @@
 /** The rules of `baton check` that report why a daemon would refuse to start. */
-import { batonCmd, withSudo } from '@baton/runtime'
+import { batonCmd, withSudo } from '@baton/hadoop/cluster-commands'
 import type { Finding, Found, Rule } from './findings.ts'
 
 /** A mistake that the validation of a daemon has found. */

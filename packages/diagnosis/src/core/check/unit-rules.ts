@@ -3,7 +3,9 @@
  * NameNode may exit or be killed by its failover controller. It must then be restarted, so that the
  * cluster has a standby again.
  */
-import { batonCmdOnOne, cmd, restartsAfterFailure } from '@baton/runtime'
+import { batonCmdOnOne } from '@baton/hadoop/cluster-commands'
+import { cmd } from '@baton/runtime'
+import { restartsAfterFailure } from '@baton/zkfc'
 import { MOVE_ONE_OF_SEVERAL } from '../status/advice/commands.ts'
 import type { Rule } from './findings.ts'
 

@@ -1,4 +1,4 @@
-import { batonCmd, batonCmdOnOne, hdfsCmd } from '@baton/runtime'
+import { batonCmd, batonCmdOnOne, hdfsCmd } from '@baton/hadoop/cluster-commands'
 import { about, type About } from '../subjects.ts'
 import type { Found } from '../findings.ts'
 import type { Difference } from './differences.ts'

@@ -1,5 +1,6 @@
 /** The sentence and the remedy for each reason against the loss of a host. */
-import { batonCmd, batonCmdOnOne, cmd, hdfsCmd, withSudo } from '@baton/runtime'
+import { batonCmd, batonCmdOnOne, hdfsCmd, withSudo } from '@baton/hadoop/cluster-commands'
+import { cmd } from '@baton/runtime'
 import { ABANDONED_JOURNALS } from '../known-keys.ts'
 import type { OtherJournal } from '../standing/standing.ts'
 import type { QuorumPart } from '../facts/member-list.ts'

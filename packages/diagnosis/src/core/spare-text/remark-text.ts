@@ -1,5 +1,6 @@
 /** The sentences that say what remains after a "yes", what was not judged, and what was assumed. */
-import { cmd, hdfsCmd, hdfsCmdAt, shellWord } from '@baton/runtime'
+import { hdfsCmd, hdfsCmdAt } from '@baton/hadoop/cluster-commands'
+import { cmd, shellWord } from '@baton/runtime'
 import type { ClusterStanding } from '../standing/standing.ts'
 import type { Count, Remark, RemarkDetails } from '../spare/reasons.ts'
 import { nameParties, NOUNS } from './words.ts'

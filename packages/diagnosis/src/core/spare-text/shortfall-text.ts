@@ -1,5 +1,5 @@
 /** Says why one list of members would have no quorum, and what the operator can do. */
-import { batonCmd } from '@baton/runtime'
+import { batonCmd } from '@baton/hadoop/cluster-commands'
 import type { QuorumPart } from '../facts/member-list.ts'
 import { weightsIn } from '../spare/lists.ts'
 import type { Loss } from '../spare/loss.ts'

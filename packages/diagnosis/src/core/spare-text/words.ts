@@ -1,5 +1,5 @@
 /** The names and the pieces of advice that several sentences share. */
-import { batonCmd, batonCmdOnOne, clusterCmd, hdfsAccountCmd } from '@baton/runtime'
+import { batonCmd, batonCmdOnOne, clusterCmd, hdfsAccountCmd } from '@baton/hadoop/cluster-commands'
 import type { ObserverCommands, Part } from '../standing/standing.ts'
 import type { MemberList } from '../facts/member-list.ts'
 import type { Purpose } from '../spare/loss.ts'

@@ -1,6 +1,6 @@
 /** Decides whether a NameNode serves, or could take over, and whether its controller takes part. */
 import { describeStall, type CompleteCommands } from '@baton/hadoop'
-import { batonCmd } from '@baton/runtime'
+import { batonCmd } from '@baton/hadoop/cluster-commands'
 import { transitionCommand } from './observer-commands.ts'
 import { causeOf, isBusy, reportOf, stateOf, valueOf, whyNot } from '../facts/answers.ts'
 import type { ControllerFacts, NameNodeFacts } from '../facts/facts.ts'

@@ -1,5 +1,5 @@
 /** The commands that make an observer a standby, and a standby an observer. */
-import { batonCmdOnOne } from '@baton/runtime'
+import { batonCmdOnOne } from '@baton/hadoop/cluster-commands'
 
 /** With automatic failover, Hadoop refuses both without --forcemanual. Neither moves the active role. */
 export function transitionCommand(

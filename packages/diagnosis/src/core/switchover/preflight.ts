@@ -1,5 +1,5 @@
 /** The checks that must pass before a switchover. This module does no I/O. */
-import { batonCmdOnOne } from '@baton/runtime'
+import { batonCmdOnOne } from '@baton/hadoop/cluster-commands'
 import type { Finding, NameNodeStatus, NameserviceStatus } from '../../status.ts'
 import {
   causeOfPause,

@@ -1,6 +1,6 @@
 /** Decides whether the active NameNode could step down, or would be fenced. */
 import { describeStall, type StallCause } from '@baton/hadoop'
-import { batonCmd, batonCmdOnOne } from '@baton/runtime'
+import { batonCmd, batonCmdOnOne } from '@baton/hadoop/cluster-commands'
 import { about } from '../subjects.ts'
 import { locate } from '../status/evidence/daemons.ts'
 import type { Finding, NameNodeStatus } from '../../status.ts'

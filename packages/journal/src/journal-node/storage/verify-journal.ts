@@ -4,7 +4,8 @@
  */
 import { INVALID_TXID } from '@baton/hadoop'
 import type { StorageInfo } from '@baton/hadoop'
-import { atMost, batonCmd, silentLogger, unlessMissing } from '@baton/runtime'
+import { batonCmd } from '@baton/hadoop/cluster-commands'
+import { atMost, silentLogger, unlessMissing } from '@baton/runtime'
 import type { Disk, DiskFile } from '@baton/runtime'
 import { JournalError } from '../../core/journal-node/journal-error.ts'
 import {

@@ -1,6 +1,6 @@
 /** The clusters that `baton init` does not set up, and what to do about each. */
 import { addressOf, type Configuration } from '@baton/hadoop'
-import { batonCmd } from '@baton/runtime'
+import { batonCmd } from '@baton/hadoop/cluster-commands'
 import type { Layout } from './layout.ts'
 import { ownValue, type Keys, type Site } from './site.ts'
 import { isSameHost } from './survey.ts'

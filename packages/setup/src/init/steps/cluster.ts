@@ -1,6 +1,7 @@
 /** Asks and tells the cluster's daemons, with the commands that an operator would use. */
 import type { NameserviceStatus } from '@baton/diagnosis/status'
-import { batonCmd, cmd, parseAddress } from '@baton/runtime'
+import { batonCmd } from '@baton/hadoop/cluster-commands'
+import { cmd, parseAddress } from '@baton/runtime'
 import { processesOf } from '@baton/host/daemons/daemons'
 import { CommandFailure } from '@baton/runtime/command-errors'
 import type { Variables } from '../plan/machine.ts'

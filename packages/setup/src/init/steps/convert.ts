@@ -1,5 +1,5 @@
 /** Turns the single NameNode into nn1. Until the JournalNodes have its edits, a failure undoes that. */
-import { batonCmd } from '@baton/runtime'
+import { batonCmd } from '@baton/hadoop/cluster-commands'
 import { CommandFailure } from '@baton/runtime/command-errors'
 import { checkHost, checkOtherDaemons } from './checks.ts'
 import { awaitBlocks, awaitService, checkpoint, createZnode } from './cluster.ts'

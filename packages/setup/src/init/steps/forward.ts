@@ -1,7 +1,7 @@
 /** The steps towards two NameNodes, apart from `convert.ts`. None formats a NameNode or deletes data. */
+import { batonCmd, hdfsCmdAt } from '@baton/hadoop/cluster-commands'
 import { maskedUnit } from '@baton/host/units/masked-unit'
 import { maskedUnitsFor, unitsFor } from '@baton/host/daemons/starter'
-import { batonCmd, hdfsCmdAt } from '@baton/runtime'
 import { CommandFailure } from '@baton/runtime/command-errors'
 import { launcherOf } from '../../operations/hadoop-script.ts'
 import { UNIT_PATH } from '../plan/environment.ts'

@@ -1,10 +1,11 @@
 /** Installs the files and Baton's daemons on this host, and removes them again. */
+import { batonCmd } from '@baton/hadoop/cluster-commands'
 import { maskedUnit } from '@baton/host/units/masked-unit'
 import { findLogin } from '@baton/host/access/accounts'
 import { must } from '@baton/host/access/commands'
 import type { NamedUnit } from '@baton/host/daemons/side-effects'
 import { unitOf } from '@baton/host/units/systemd'
-import { batonCmd, cmd } from '@baton/runtime'
+import { cmd } from '@baton/runtime'
 import { CommandFailure } from '@baton/runtime/command-errors'
 import { createDirectoryFor, creatorOf, directoryObstacle } from '../../operations/account-files.ts'
 import { writeProblem } from '../../operations/account-files.ts'

@@ -1,11 +1,12 @@
 /** Gives the NameNode a unit, verifies that the unit would start it as it runs now, and starts it. */
-import { cmd, restartsAfterFailure } from '@baton/runtime'
+import { cmd } from '@baton/runtime'
 import type { Daemon } from '@baton/host/daemons/daemons'
 import { allFlags, compareFlags, FLAG_VARIABLES, type Jvm } from '@baton/host/daemons/flags'
 import { tryScript } from '@baton/host/daemons/try-script'
 import { unitsFor } from '@baton/host/daemons/starter'
 import { unitOf, propertiesOf } from '@baton/host/units/systemd'
 import { CommandFailure } from '@baton/runtime/command-errors'
+import { restartsAfterFailure } from '@baton/zkfc'
 import {
   isDerivedFlag,
   PRIVATE_FILE,

@@ -2,7 +2,8 @@
  * Chooses the commands in the advice, so that they fit the software that runs, Hadoop's or Baton's,
  * and the way in which it is run: by systemd, by Hadoop's scripts, or in pods.
  */
-import { batonCmd, cmd, hdfsCmdAt, launchedBy, shellWord } from '@baton/runtime'
+import { batonCmd, hdfsCmdAt, launchedBy } from '@baton/hadoop/cluster-commands'
+import { cmd, shellWord } from '@baton/runtime'
 import { hostOf } from '../../facts/answers.ts'
 import type { Daemon, NameNodeFacts, NameserviceFacts, Unit } from '../../facts/facts.ts'
 import { podOf } from '../evidence/pod-names.ts'

@@ -5,7 +5,8 @@
  * liveness probes restart Baton's daemons if they hang. A controller cannot be restarted without
  * its NameNode, so no advice deletes a pod because a controller is silent.
  */
-import { batonCmd, batonCmdOnOne, cmd } from '@baton/runtime'
+import { batonCmd, batonCmdOnOne } from '@baton/hadoop/cluster-commands'
+import { cmd } from '@baton/runtime'
 import { isRefused } from '../../facts/answers.ts'
 import type { Answer, Daemon } from '../../facts/facts.ts'
 import type { Pod } from '../evidence/pod-names.ts'

@@ -1,5 +1,6 @@
 /** The advice for a daemon that does not answer. It goes only as far as `evidence.ts` can conclude. */
-import { batonCmd, cmd, withSudo } from '@baton/runtime'
+import { batonCmd, withSudo } from '@baton/hadoop/cluster-commands'
+import { cmd } from '@baton/runtime'
 import type { Found } from '../../findings.ts'
 import { evidenceOf, hostOf, isDown, isRefused, isUnresolved, portOf } from '../../facts/answers.ts'
 import { commandForLog, commandOn, logCommand, type Setup } from './commands.ts'

@@ -1,6 +1,7 @@
 /** The advice for a standby that lags, which depends on the NameNodes' release of Hadoop. */
 import { FREQUENT_ROLLS, IN_PROGRESS_TAILING, isInProgressTailingSafe } from '@baton/hadoop'
-import { batonCmd, cmd } from '@baton/runtime'
+import { batonCmd } from '@baton/hadoop/cluster-commands'
+import { cmd } from '@baton/runtime'
 import { valueOf } from '../../facts/answers.ts'
 import { startCommandFor } from './commands.ts'
 import type { NameNodeFacts } from '../../facts/facts.ts'

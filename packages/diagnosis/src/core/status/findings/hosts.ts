@@ -3,7 +3,7 @@
  * as consequences. Each rule sees only its own components, and would advise restarting daemons that
  * cannot be reached, or that are working.
  */
-import { batonCmd } from '@baton/runtime'
+import { batonCmd } from '@baton/hadoop/cluster-commands'
 import { about, isAbout } from '../../subjects.ts'
 import { causeOf, hostOf, isLate, isRefused } from '../../facts/answers.ts'
 import { withCause } from './consequences.ts'

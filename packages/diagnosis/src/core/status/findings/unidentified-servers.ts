@@ -1,4 +1,5 @@
-import { batonCmd, cmd } from '@baton/runtime'
+import { batonCmd } from '@baton/hadoop/cluster-commands'
+import { cmd } from '@baton/runtime'
 import { about } from '../../subjects.ts'
 import { reportOf } from '../../facts/answers.ts'
 import { locate } from '../evidence/daemons.ts'

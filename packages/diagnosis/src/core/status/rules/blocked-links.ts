@@ -1,5 +1,5 @@
 /** The rule for a JournalNode or a coordination server that this host reaches, but a standby's does not. */
-import { batonCmd } from '@baton/runtime'
+import { batonCmd } from '@baton/hadoop/cluster-commands'
 import { NOUNS } from '../../spare-text/words.ts'
 import { about } from '../../subjects.ts'
 import { findBlockedLinks } from '../evidence/blocked-links.ts'

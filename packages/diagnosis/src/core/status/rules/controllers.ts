@@ -1,6 +1,7 @@
 import { isWebRefusal, WEB_REFUSAL_ADVICE } from '@baton/hadoop'
+import { batonCmdOnOne } from '@baton/hadoop/cluster-commands'
 import { NO_ATTACH_SOCKET } from '@baton/zkfc'
-import { batonCmdOnOne, cmd } from '@baton/runtime'
+import { cmd } from '@baton/runtime'
 import { about } from '../../subjects.ts'
 import {
   describeAbsence,

@@ -1,6 +1,7 @@
 /** Rules for the coordination service. */
+import { zkfcCmd } from '@baton/hadoop/cluster-commands'
 import { majorityOf } from '@baton/journal'
-import { cmd, durationText, zkfcCmd } from '@baton/runtime'
+import { cmd, durationText } from '@baton/runtime'
 import { about } from '../../subjects.ts'
 import {
   isDown,

@@ -1,5 +1,6 @@
 /** Advice for a controller that has won the lock, but cannot make its NameNode active. */
-import { batonCmdOnOne, durationText } from '@baton/runtime'
+import { batonCmdOnOne } from '@baton/hadoop/cluster-commands'
+import { durationText } from '@baton/runtime'
 import { FAILURE_ADVICE, needsHost } from '@baton/zkfc'
 import type { FailureKind, FailureReport } from '@baton/zkfc'
 import { joinIds, reportOf, valueOf } from '../../facts/answers.ts'

@@ -1,5 +1,6 @@
 /** The rules for daemons that are not who the configuration says. They replace their symptoms. */
-import { batonCmd, cmd } from '@baton/runtime'
+import { batonCmd } from '@baton/hadoop/cluster-commands'
+import { cmd } from '@baton/runtime'
 import { about, isAbout } from '../../subjects.ts'
 import { hostOf, reportOf, valueOf } from '../../facts/answers.ts'
 import { adviseStatusOn } from '../advice/commands.ts'

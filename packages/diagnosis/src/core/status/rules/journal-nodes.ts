@@ -1,5 +1,6 @@
 /** Rules for the JournalNodes. `standing/journal-node.ts` decides which of them count for a majority. */
-import { batonCmd, batonCmdOnOne, cmd, hdfsCmd } from '@baton/runtime'
+import { batonCmd, batonCmdOnOne, hdfsCmd } from '@baton/hadoop/cluster-commands'
+import { cmd } from '@baton/runtime'
 import { about, isAbout } from '../../subjects.ts'
 import {
   causeOf,

@@ -1,5 +1,5 @@
 /** Rules for running daemons whose lists of members differ, as in the middle of a change. */
-import { batonCmdOnOne } from '@baton/runtime'
+import { batonCmdOnOne } from '@baton/hadoop/cluster-commands'
 import { about } from '../../subjects.ts'
 import type { MemberList } from '../../facts/member-list.ts'
 import { groupLists } from '../../spare/lists.ts'

@@ -1,5 +1,5 @@
 /** Advice for JournalNodes and coordination servers that do not answer. */
-import { batonCmd, hdfsCmd, withSudo } from '@baton/runtime'
+import { batonCmd, hdfsCmd, withSudo } from '@baton/hadoop/cluster-commands'
 import { causeOf, hostOf, whyNot } from '../../facts/answers.ts'
 import { commandOn, commandTo, commandToRestart, runsJava } from '../advice/commands.ts'
 import type { AnswerAt } from '../evidence/evidence.ts'

@@ -4,7 +4,7 @@
  * blocks. So all advice has one order: first an active NameNode, and then the DataNodes.
  */
 import { classifySafeMode, isUnhealthyInSafeMode } from '@baton/hadoop'
-import { batonCmdOnOne } from '@baton/runtime'
+import { batonCmdOnOne } from '@baton/hadoop/cluster-commands'
 import { joinIds, mayServeOthers, valueOf } from '../../facts/answers.ts'
 import type { NameNodeFacts } from '../../facts/facts.ts'
 import type { View } from '../view/view.ts'

@@ -1,5 +1,6 @@
 /** Rules that explain why no NameNode is serving clients. */
-import { ageText, batonCmdOnOne, cmd, maxOf } from '@baton/runtime'
+import { batonCmdOnOne } from '@baton/hadoop/cluster-commands'
+import { ageText, cmd, maxOf } from '@baton/runtime'
 import { describeStep, isFault, type FencingReport, type TransitionReport } from '@baton/zkfc'
 import { about, isAbout, aboutFencing } from '../../subjects.ts'
 import { findOwnAction } from '../evidence/actions.ts'

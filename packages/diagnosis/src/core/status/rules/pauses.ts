@@ -1,5 +1,5 @@
+import { batonCmdOnOne } from '@baton/hadoop/cluster-commands'
 import { pausedUntil } from '@baton/zkfc'
-import { batonCmdOnOne } from '@baton/runtime'
 import { about } from '../../subjects.ts'
 import { reportOf } from '../../facts/answers.ts'
 import { isPlainOutage } from './outage.ts'

@@ -1,8 +1,9 @@
 /** The rules for NameNodes that run, but cannot serve clients or would be slow to take over. */
 import { classifySafeMode } from '@baton/hadoop'
+import { batonCmd, batonCmdOnOne, hdfsCmd, hdfsCmdAt } from '@baton/hadoop/cluster-commands'
 import { LAG_TXNS_MAX } from '@baton/zkfc'
 import type { Obstacle, SafeModeRisk } from '@baton/zkfc'
-import { batonCmd, batonCmdOnOne, cmd, hdfsCmd, hdfsCmdAt } from '@baton/runtime'
+import { cmd } from '@baton/runtime'
 import { about } from '../../subjects.ts'
 import { isBusy, reportOf, valueOf } from '../../facts/answers.ts'
 import { firewallOf, commandToBootstrap, commandToRestart } from '../advice/commands.ts'

@@ -1,5 +1,6 @@
 /** Rules that compare the NameNodes' reported states with the lock and the breadcrumb. */
-import { batonCmdOnOne, maxOf } from '@baton/runtime'
+import { batonCmdOnOne } from '@baton/hadoop/cluster-commands'
+import { maxOf } from '@baton/runtime'
 import { about } from '../../subjects.ts'
 import { joinIds, reportOf, valueOf } from '../../facts/answers.ts'
 import { commandForLog, stopCommands } from '../advice/commands.ts'

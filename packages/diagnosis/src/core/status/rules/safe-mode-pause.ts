@@ -1,4 +1,4 @@
-import { batonCmdOnOne } from '@baton/runtime'
+import { batonCmdOnOne } from '@baton/hadoop/cluster-commands'
 import { causeOfPause, describeEndOfPause, type Pause } from '@baton/zkfc'
 import { adviseStart } from '../advice/silent-daemons.ts'
 import type { View } from '../view/view.ts'

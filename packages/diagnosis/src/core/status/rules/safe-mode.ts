@@ -3,7 +3,8 @@
  * extension is still to come. Hadoop 3.4 `getSafeModeTip` has the messages.
  */
 import { classifySafeMode, findSafeModeNeed, hasUnreachableThreshold } from '@baton/hadoop'
-import { batonCmd, cmd, hdfsCmd } from '@baton/runtime'
+import { batonCmd, hdfsCmd } from '@baton/hadoop/cluster-commands'
+import { cmd } from '@baton/runtime'
 import { hostOf, valueOf } from '../../facts/answers.ts'
 import { dfsadminOn, firewallOf } from '../advice/commands.ts'
 import type { NameNodeFacts } from '../../facts/facts.ts'

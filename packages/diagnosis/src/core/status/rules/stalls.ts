@@ -1,5 +1,5 @@
 import { describeStall, HEAP_ADVICE, type StallCause } from '@baton/hadoop'
-import { batonCmd } from '@baton/runtime'
+import { batonCmd } from '@baton/hadoop/cluster-commands'
 import { about } from '../../subjects.ts'
 import { reportOf } from '../../facts/answers.ts'
 import type { NameNodeFacts } from '../../facts/facts.ts'

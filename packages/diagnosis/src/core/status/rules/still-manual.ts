@@ -3,7 +3,7 @@
  * through the change with one move of the role: the active NameNode's controller takes the lock, the
  * standbys are restarted, and the restart of the active NameNode is an ordinary failover.
  */
-import { batonCmd } from '@baton/runtime'
+import { batonCmd } from '@baton/hadoop/cluster-commands'
 import { about } from '../../subjects.ts'
 import { valueOf } from '../../facts/answers.ts'
 import { commandOn } from '../advice/commands.ts'

@@ -1,5 +1,6 @@
 /** The rules for the images and edits that the NameNodes store. */
-import { durationText, hdfsCmd, hdfsCmdAt } from '@baton/runtime'
+import { hdfsCmd, hdfsCmdAt } from '@baton/hadoop/cluster-commands'
+import { durationText } from '@baton/runtime'
 import { isCheckpointOverdue } from '@baton/zkfc'
 import { about } from '../../subjects.ts'
 import { valueOf } from '../../facts/answers.ts'

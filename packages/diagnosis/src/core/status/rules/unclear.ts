@@ -1,7 +1,7 @@
 /** Status rules that report which information could not be obtained, and rules that only inform. */
 import { isWebRefusal, WEB_REFUSAL_ADVICE } from '@baton/hadoop'
+import { batonCmdOnOne, withSudo } from '@baton/hadoop/cluster-commands'
 import { needsHost } from '@baton/zkfc'
-import { batonCmdOnOne, withSudo } from '@baton/runtime'
 import { aboutFencing, about } from '../../subjects.ts'
 import { listDaemons } from '../evidence/daemons.ts'
 import { causeOf, collectProofs, isBusy, valueOf, whyNot } from '../../facts/answers.ts'
