@@ -1,5 +1,5 @@
-import { majorityOf } from '@baton/journal'
 import { type Plan, planRecovery } from '@baton/journal/inspection/plan-recovery'
+import { majorityOf } from '@baton/runtime'
 import { InputError } from '@baton/runtime/command-errors'
 import { printJson } from '../shared/io/print.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'

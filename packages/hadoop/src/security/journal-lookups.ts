@@ -1,4 +1,4 @@
-import { isIpLiteral } from '@baton/runtime'
+import { isIpLiteral, isMajority } from '@baton/runtime'
 import { isKerberosOn, type Configuration } from '../conf/index.ts'
 import { JOURNALNODE } from './server-principal.ts'
 
@@ -20,6 +20,6 @@ export function fatalJournalLookups(
     isKerberosOn(conf) &&
     !conf.get(JOURNALNODE.pattern) &&
     conf.get(JOURNALNODE.principal)?.includes('/_HOST@') === true
-  const lacksMajority = needsHostNames && failed.length * 2 >= hosts.length
+  const lacksMajority = needsHostNames && !isMajority(hosts.length - failed.length, hosts.length)
   return [...new Set(failed.filter(host => lacksMajority || !isIpLiteral(host)))]
 }

@@ -3,9 +3,8 @@
  * segments that are missing. This module does no I/O.
  */
 import { batonCmd, hdfsCmd, hdfsCmdAt } from '@baton/hadoop/cluster-commands'
-import { cmd, formatAddress, maxOf, minOf } from '@baton/runtime'
+import { cmd, formatAddress, majorityOf, maxOf, minOf } from '@baton/runtime'
 import type { PeerJournal, SilentPeer } from '../journal-node/sync/journal-peers.ts'
-import { majorityOf } from './writer/quorum-call.ts'
 
 /** A problem with a JournalNode or one of its segments, and advice for the operator. */
 export interface Problem {

@@ -31,6 +31,7 @@
  * that to its successor is continued. One that was replaced but still runs can step down until its
  * lease runs out.
  */
+import { isMajority } from '@baton/runtime'
 import { HANG_PROOFS } from './events.ts'
 import { hasWriteTimedOut, mayLoseRepeatedCall } from './lease/unsynced-edits.ts'
 import type { FreezeFacts } from './lease/unsynced-edits.ts'
@@ -138,7 +139,7 @@ function isNextWriteRefused(facts: FreezeFacts): boolean {
   const { check, journalNodeCount } = facts
   if (check === null || !mayLoseRepeatedCall(facts, check)) return false
   const silentCount = journalNodeCount - check.answeredCount
-  return check.writableCount + silentCount <= journalNodeCount / 2
+  return !isMajority(check.writableCount + silentCount, journalNodeCount)
 }
 
 function keepsSuccessorWaiting(facts: FreezeFacts): boolean {

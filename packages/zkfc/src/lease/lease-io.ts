@@ -1,6 +1,6 @@
 import { fetchHasUnsyncedEdits, readCallPorts } from '@baton/hadoop'
 import type { CallPorts, IpcClient, WebEndpoint } from '@baton/hadoop'
-import { DiskError, parentDirectory, readFile } from '@baton/runtime'
+import { DiskError, isMajority, parentDirectory, readFile } from '@baton/runtime'
 import type { Cancel, Disk, Runtime } from '@baton/runtime'
 import type { ZkfcConfig } from '../config/config.ts'
 import type { Targets } from '../config/ha-service-target.ts'
@@ -182,7 +182,8 @@ export class LeaseIo {
         ? await quorum.countWritable(ipc, web.access, { limitMs: leaseMs / 4 })
         : { answeredCount: 0, writableCount: 0 }
     // This can take seconds, so it must not delay a NameNode that is about to continue.
-    const isUnwritable = sockets.hasAbandonedCalls && journals.writableCount <= ports.length / 2
+    const isUnwritable =
+      sockets.hasAbandonedCalls && !isMajority(journals.writableCount, ports.length)
     const facts = effect.withPeers &&
       isUnwritable && { facts: await survey({ firstPeers: TAKEOVER_ANSWER_MS }) }
     this.#isCheckingFreeze = false

@@ -4,7 +4,7 @@
  */
 import { COMMON_KEYS, fatalJournalLookups, namesToLookUp, readSearchDomains } from '@baton/hadoop'
 import type { Configuration } from '@baton/hadoop'
-import { NetworkError, within } from '@baton/runtime'
+import { isMajority, NetworkError, within } from '@baton/runtime'
 import type { Address, Runtime } from '@baton/runtime'
 import type { HostsFile } from '../name-node/hosts-file.ts'
 
@@ -96,7 +96,7 @@ async function findFatalNames(
   )
   const found = [
     ...lost.filter(({ host }) => fatal.includes(host)),
-    ...(lostMembers.length * 2 >= members.length ? lostMembers : []),
+    ...(isMajority(members.length - lostMembers.length, members.length) ? [] : lostMembers),
   ]
   return [...new Set(found.map(describeLookup))]
 }

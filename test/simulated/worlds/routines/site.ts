@@ -1,5 +1,6 @@
 /** The hosts and daemons of a site, which an operator starts and stops. */
-import { JournalEpochs, majorityOf } from '@baton/journal'
+import { JournalEpochs } from '@baton/journal'
+import { majorityOf } from '@baton/runtime'
 import { readZooCfg, startServer } from '@baton/server'
 import { Simulation } from '@baton/simulation'
 import { describeEvent } from '@baton/zkfc'

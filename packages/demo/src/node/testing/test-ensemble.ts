@@ -1,6 +1,7 @@
 /** The servers of one test, with the files of `baton server --ensemble`, all in this process. */
 import { appendFile } from 'node:fs/promises'
 import { ZooKeeper } from '@baton/client'
+import { isMajority } from '@baton/runtime'
 import { createNodeRuntime } from '@baton/runtime/node'
 import {
   isKnownKey,
@@ -110,6 +111,6 @@ export class TestEnsemble {
   }
 
   get #hasMajority(): boolean {
-    return this.#running.size > this.#files.size / 2
+    return isMajority(this.#running.size, this.#files.size)
   }
 }

@@ -1,7 +1,7 @@
 /** Compares the journal id in this host's files with what the running JournalNodes have. */
 import { effectiveKey } from '@baton/hadoop'
 import { batonCmd } from '@baton/hadoop/cluster-commands'
-import { majorityOf } from '@baton/journal'
+import { majorityOf } from '@baton/runtime'
 import type { NameserviceStatus } from '../status/verdict/status.ts'
 import { named } from '../subjects.ts'
 import type { Running } from './facts.ts'

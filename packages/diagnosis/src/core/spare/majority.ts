@@ -1,5 +1,5 @@
 /** The only place that counts a quorum. A vote is true for a member that takes part. */
-import { majorityOf } from '@baton/journal'
+import { majorityOf } from '@baton/runtime'
 import { readQuorumRule } from '@baton/server/membership'
 import type { MemberList } from '../facts/member-list.ts'
 

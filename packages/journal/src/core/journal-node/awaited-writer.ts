@@ -6,7 +6,7 @@
  * because an idle NameNode sends no calls. So the NameNodes are asked, and if they do not say, the
  * other JournalNodes. If nobody knows, the wait has a limit, so that it cannot block a start.
  */
-import { majorityOf } from '../writer/quorum-call.ts'
+import { majorityOf } from '@baton/runtime'
 import type { JournalCall } from './inputs-and-effects.ts'
 import type { JournalState } from './journal-state.ts'
 

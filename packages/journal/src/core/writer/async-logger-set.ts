@@ -4,13 +4,13 @@
  * JournalNodes, and ends when enough of them have answered or failed, or when it times out.
  */
 import type { GetJournalStateResponse, JournalId, RequestInfo } from '@baton/hadoop'
-import { assert, Effects, formatAddress, maxOf } from '@baton/runtime'
+import { assert, Effects, formatAddress, majorityOf, maxOf } from '@baton/runtime'
 import { segmentUrl } from '../edit-log/segment-url.ts'
 import { deadlineIn, hasExpired } from './deadline.ts'
 import type { Deadline } from './deadline.ts'
 import { LoggerChannel } from './logger-channel.ts'
 import type { ChannelRequests, Edits } from './logger-channel.ts'
-import { majorityOf, QuorumCall } from './quorum-call.ts'
+import { QuorumCall } from './quorum-call.ts'
 import { parseNewerEpoch, QuorumError } from './quorum-error.ts'
 import type {
   NodeCall,

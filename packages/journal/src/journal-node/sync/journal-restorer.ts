@@ -10,9 +10,8 @@
  */
 import { INVALID_TXID, sentAdvice } from '@baton/hadoop'
 import type { StorageInfo } from '@baton/hadoop'
-import { formatAddress, maxOf, messageOf } from '@baton/runtime'
+import { formatAddress, majorityOf, maxOf, messageOf } from '@baton/runtime'
 import type { Clock, Logger } from '@baton/runtime'
-import { majorityOf } from '../../core/writer/quorum-call.ts'
 import type { JournalDriver } from '../journal-driver.ts'
 import { areAnswersOver, lastTxidOf } from './answers-before-loss.ts'
 import { askPeer } from './journal-peers.ts'

@@ -1,7 +1,7 @@
 /** Asks and tells the cluster's daemons, with the commands that an operator would use. */
 import type { NameserviceStatus } from '@baton/diagnosis/status'
 import { batonCmd } from '@baton/hadoop/cluster-commands'
-import { cmd, parseAddress } from '@baton/runtime'
+import { cmd, isMajority, parseAddress } from '@baton/runtime'
 import { processesOf } from '@baton/host/daemons/daemons'
 import { CommandFailure } from '@baton/runtime/command-errors'
 import type { Variables } from '../plan/machine.ts'
@@ -173,7 +173,7 @@ export async function hasBeenActive(step: Step, more?: Variables): Promise<boole
   if (unusedCount === length) return false
   // Once the edits were copied, a blank JournalNode may have lost its disk, and later edits with it.
   const wasCopied = formatted.length > 0 || (await step.isDone('sharing-edits'))
-  return (wasCopied ? formatted.length : unusedCount) > length / 2 ? false : undefined
+  return isMajority(wasCopied ? formatted.length : unusedCount, length) ? false : undefined
 }
 
 /** A forced format erases all JournalNodes, so each must show that it has only the copied edits. */

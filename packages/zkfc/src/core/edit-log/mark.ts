@@ -1,3 +1,5 @@
+import { isMajority, majorityOf } from '@baton/runtime'
+
 /*
  * The mark is a txid that is known to be committed. The controllers keep it in the coordination
  * service, which seldom goes back in time together with the JournalNodes.
@@ -44,10 +46,6 @@ export type MarkVerdict =
 const INTACT = { kind: 'intact' } as const
 const UNKNOWN = { kind: 'unknown' } as const
 
-function isMajority(some: readonly JournalEnd[], all: readonly JournalEnd[]): boolean {
-  return 2 * some.length > all.length
-}
-
 const having = (all: readonly JournalEnd[], txid: number): readonly JournalEnd[] =>
   all.filter(({ lastTxid }) => lastTxid !== undefined && lastTxid >= txid)
 
@@ -55,11 +53,11 @@ const lacking = (all: readonly JournalEnd[], txid: number): readonly JournalEnd[
   all.filter(({ lastTxid }) => lastTxid !== undefined && lastTxid < txid)
 
 export function isHeldByMajority(all: readonly JournalEnd[], txid: number): boolean {
-  return isMajority(having(all, txid), all)
+  return isMajority(having(all, txid).length, all.length)
 }
 
 export function isLackedByMajority(all: readonly JournalEnd[], txid: number): boolean {
-  return isMajority(lacking(all, txid), all)
+  return isMajority(lacking(all, txid).length, all.length)
 }
 
 /** Decides whether the activation of our NameNode could lose committed edits. */
@@ -69,7 +67,7 @@ export function judgeMark(facts: MarkFacts | undefined): MarkVerdict {
   if (mark === 'none') return INTACT
   if (!isLackedByMajority(journalNodes, mark.txid)) {
     const answered = journalNodes.filter(({ lastTxid }) => lastTxid !== undefined)
-    return isMajority(answered, journalNodes) ? INTACT : UNKNOWN
+    return isMajority(answered.length, journalNodes.length) ? INTACT : UNKNOWN
   }
   if (nameNode?.namespace === undefined || nameNode.lastTxid === undefined) return UNKNOWN
   if (nameNode.namespace !== mark.namespace || nameNode.hasOtherJournal) return INTACT
@@ -85,7 +83,7 @@ function describeLoss({ txid }: Mark, all: readonly JournalEnd[]): string {
   const firstTxid = behind.reduce((most, { lastTxid = 0 }) => Math.max(most, lastTxid), 0) + 1
   const loss = `The edit log has gone back in time: the committed edits ${firstTxid} to ${txid} are missing on ${names(behind)}`
   if (holders.length > 0) {
-    const surplus = behind.slice(Math.floor(all.length / 2))
+    const surplus = behind.slice(majorityOf(all.length) - 1)
     return `${loss}. They are on ${names(holders)}, which a recovery might not ask. So stop the JournalNode ${names(surplus)} until a NameNode is active`
   }
   return silent.length > 0

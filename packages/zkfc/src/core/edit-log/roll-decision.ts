@@ -9,6 +9,7 @@
  * healthy. The standby's regular roll still follows then.
  */
 import type { Channel } from '@baton/hadoop'
+import { isMajority } from '@baton/runtime'
 import { isUndisturbed } from '../readiness/standing.ts'
 import type { Standing } from '../readiness/standing.ts'
 
@@ -60,7 +61,7 @@ export function decideRoll(facts: RollFacts, nowMs: number): readonly number[] {
     return { ...node, at, isOut: state.wasRestarted }
   })
   const healthy = usable.filter(({ isOut, channel }) => !isOut && channel === 'inSync')
-  if (healthy.length <= journalNodes.length / 2) return []
+  if (!isMajority(healthy.length, journalNodes.length)) return []
   const returning = usable.filter(({ isOut, channel }) => isOut || channel === 'skipped')
   return returning.filter(({ rolls }) => nowMs >= nextRollMs(rolls)).map(({ at }) => at)
 }

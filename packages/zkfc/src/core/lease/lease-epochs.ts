@@ -4,14 +4,14 @@
  * baseline is needed because the controller cannot ask its NameNode for its writer epoch. The
  * baseline gives only bounds for that epoch.
  */
-import { maxOf } from '@baton/runtime'
+import { isMajority, majorityOf, maxOf } from '@baton/runtime'
 
 /** One entry per JournalNode: its `promisedEpoch`, or null if it did not answer. */
 export type Epochs = readonly (number | null)[]
 
 /** True if a majority of the JournalNodes has answered. */
 export function hasMajority(epochs: Epochs): boolean {
-  return epochs.filter(epoch => epoch !== null).length > epochs.length / 2
+  return isMajority(epochs.filter(epoch => epoch !== null).length, epochs.length)
 }
 
 /**
@@ -20,7 +20,7 @@ export function hasMajority(epochs: Epochs): boolean {
  */
 export function majorityEpoch(epochs: Epochs): number | undefined {
   const descending = epochs.filter(epoch => epoch !== null).sort((a, b) => b - a)
-  return descending[Math.floor(epochs.length / 2)]
+  return descending[majorityOf(epochs.length) - 1]
 }
 
 /**
@@ -35,7 +35,7 @@ export function isUnchangedAtMajority(baseline: Epochs, current: Epochs): boolea
   const unchanged = current.filter(
     (epoch, at) => epoch !== null && (epoch === baseline[at] || epoch <= floor),
   )
-  return unchanged.length > current.length / 2
+  return isMajority(unchanged.length, current.length)
 }
 
 /** True if a majority has promised `epoch`, and no JournalNode that has answered a higher one. */

@@ -1,3 +1,5 @@
+import { isMajority } from '@baton/runtime'
+
 /*
  * Decides whether a frozen NameNode may continue without the risk of losing a change.
  *
@@ -47,12 +49,12 @@ export type FreezeCheck = FrozenSockets & WritableJournals & { readonly hasSucce
  * a NameNode keeps trying to reach a JournalNode that is down.
  */
 export function showsWrite({ busyCount }: FrozenSockets, journalNodeCount: number): boolean {
-  return busyCount >= journalNodeCount / 2
+  return !isMajority(journalNodeCount - busyCount, journalNodeCount)
 }
 
 /** True if the answers to the NameNode's last write have arrived, and are only unread. */
 export function showsAnsweredWrite(sockets: FrozenSockets, journalNodeCount: number): boolean {
-  return sockets.busyCount - sockets.stuckCount > journalNodeCount / 2
+  return isMajority(sockets.busyCount - sockets.stuckCount, journalNodeCount)
 }
 
 export interface FreezeFacts {
@@ -77,7 +79,7 @@ export function hasWriteTimedOut(facts: FreezeFacts): boolean {
 /** True if the second row applies, and the JournalNodes do not take writes. */
 export function mayLoseRepeatedCall(facts: FreezeFacts, check: FreezeCheck): boolean {
   if (facts.hasUnsyncedEdits || !check.hasAbandonedCalls) return false
-  const isWritable = check.writableCount > facts.journalNodeCount / 2
+  const isWritable = isMajority(check.writableCount, facts.journalNodeCount)
   return facts.outageMs >= facts.writeTimeoutMs && !isWritable
 }
 
@@ -86,7 +88,8 @@ export function isSafeToContinue(facts: FreezeFacts): boolean {
   const { check } = facts
   if (check === null) return false
   if (!facts.hasUnsyncedEdits) return !mayLoseRepeatedCall(facts, check)
-  const isMajority = (count: number): boolean => count > facts.journalNodeCount / 2
-  const isDelivered = check.stuckCount === 0 || isMajority(check.deliveredCount)
-  return isMajority(check.writableCount) && isDelivered && !hasWriteTimedOut(facts)
+  const isWritable = isMajority(check.writableCount, facts.journalNodeCount)
+  const isDelivered =
+    check.stuckCount === 0 || isMajority(check.deliveredCount, facts.journalNodeCount)
+  return isWritable && isDelivered && !hasWriteTimedOut(facts)
 }

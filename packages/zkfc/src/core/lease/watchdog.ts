@@ -1,4 +1,4 @@
-import { unreachable } from '@baton/runtime'
+import { isMajority, unreachable } from '@baton/runtime'
 import type { Address, Core } from '@baton/runtime'
 import type { ProcessIdentity } from '../name-node/process-identity.ts'
 
@@ -207,7 +207,7 @@ export class Watchdog implements Core<WatchdogInput, WatchdogEffect> {
     const isSilent = (target: number): boolean => (this.#unansweredRounds[target] ?? 0) >= rounds
     const silentCount = journalNodes.filter((host, at) => host.length > 0 && isSilent(at)).length
     return (
-      silentCount > journalNodes.length / 2 &&
+      isMajority(silentCount, journalNodes.length) &&
       nameNodes.every((_, at) => isSilent(journalNodes.length + at))
     )
   }

@@ -14,6 +14,7 @@
  * A member that the controller does not reach is no obstacle by itself. The forecast counts it as lost.
  * Neither is a question without an answer, because a healthy standby may be busy. The verdict names it.
  */
+import { isMajority } from '@baton/runtime'
 import type { Obstacle } from './readiness.ts'
 import type { TakeoverVerdict, UnreachedMember } from './takeover.ts'
 
@@ -154,7 +155,7 @@ function checkDirectories(
  * find a source unless the closed ports can make up that majority.
  */
 export function lacksWebPorts(ports: JournalWebPorts, furtherClosedCount = 0): boolean {
-  return ports.closed.length + furtherClosedCount > ports.journalNodeCount / 2
+  return isMajority(ports.closed.length + furtherClosedCount, ports.journalNodeCount)
 }
 
 function checkWebPorts(id: string, ports: JournalWebPorts): readonly Obstacle[] {

@@ -3,8 +3,7 @@
  * NameNode this host takes itself for, and whether the other hosts can reach its daemons at all.
  */
 import { isLoopbackOrAny } from '@baton/hadoop'
-import { majorityOf } from '@baton/journal'
-import { preferredIp } from '@baton/runtime'
+import { majorityOf, preferredIp } from '@baton/runtime'
 import { about } from '../../subjects.ts'
 import { hostOf, valueOf } from '../../facts/answers.ts'
 import { isServing } from '../../standing/server.ts'

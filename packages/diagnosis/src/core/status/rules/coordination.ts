@@ -1,7 +1,6 @@
 /** Rules for the coordination service. */
 import { zkfcCmd } from '@baton/hadoop/cluster-commands'
-import { majorityOf } from '@baton/journal'
-import { cmd, durationText } from '@baton/runtime'
+import { cmd, durationText, majorityOf } from '@baton/runtime'
 import { about } from '../../subjects.ts'
 import {
   isDown,
