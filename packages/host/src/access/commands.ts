@@ -1,4 +1,5 @@
 /** Runs commands on a host, and waits for its states. */
+import { poll } from '@baton/runtime'
 import { CommandFailure } from '@baton/runtime/command-errors'
 import type { HostReader, RunOptions } from './host-reader.ts'
 
@@ -23,11 +24,12 @@ export async function waitFor<T>(
   message: string,
   test: () => Promise<T | undefined | false>,
 ): Promise<T> {
-  const untilMs = host.now() + limitMs
-  for (;;) {
-    const result = await test()
-    if (result) return result
-    if (host.now() >= untilMs) throw new CommandFailure(message)
-    await host.sleep(POLL_MS)
-  }
+  const result = await poll(test, {
+    now: () => host.now(),
+    pause: () => host.sleep(POLL_MS),
+    limitMs,
+    isDone: Boolean,
+  })
+  if (result) return result
+  throw new CommandFailure(message)
 }

@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { CommandFailure } from '../commands/command-errors.ts'
+import { poll } from '../time/waiting.ts'
 
 const POLL_INTERVAL_MS = 10
 const WITHIN_MS = 30_000
@@ -20,13 +21,17 @@ export async function until<T>(
   signal: AbortSignal,
   withinMs = WITHIN_MS,
 ): Promise<T> {
-  const deadline = performance.now() + withinMs
-  for (;;) {
-    const found = await check()
-    signal.throwIfAborted()
-    if (found !== undefined && found !== false) return found
-    if (performance.now() > deadline)
-      throw new CommandFailure(`timed out after ${withinMs / 1_000} s while waiting until ${what}`)
-    await sleep(POLL_INTERVAL_MS, undefined, { signal: signal })
-  }
+  const found = await poll(check, {
+    now: () => performance.now(),
+    pause: () => sleep(POLL_INTERVAL_MS, undefined, { signal }),
+    limitMs: withinMs,
+    isDone: result => signal.aborted || holds(result),
+  })
+  signal.throwIfAborted()
+  if (holds(found)) return found
+  throw new CommandFailure(`timed out after ${withinMs / 1_000} s while waiting until ${what}`)
+}
+
+function holds<T>(result: T | undefined | false): result is T {
+  return result !== undefined && result !== false
 }

@@ -1,4 +1,4 @@
-/** Helper functions for sleeping, waiting with a time limit, and running tasks one at a time. */
+/** Helper functions for sleeping, polling, waiting with a time limit, and running tasks in order. */
 import type { Clock } from './clock.ts'
 import { Fifo } from '../values/fifo.ts'
 
@@ -36,6 +36,27 @@ export function within<T>(
       resolve(value)
     })
   })
+}
+
+export interface Polling<T> {
+  readonly now: () => number
+  /** Waits between two reads. */
+  readonly pause: () => Promise<void>
+  readonly limitMs: number
+  readonly isDone: (result: T) => boolean
+}
+
+/** Repeats `read` until its result is done or the limit has passed, and returns the last result. */
+export async function poll<T>(
+  read: () => Promise<T> | T,
+  { now, pause, limitMs, isDone }: Polling<T>,
+): Promise<T> {
+  const endMs = now() + limitMs
+  for (;;) {
+    const result = await read()
+    if (isDone(result) || now() >= endMs) return result
+    await pause()
+  }
 }
 
 /** Returns a function that runs tasks one at a time in call order, even if some of them fail. */

@@ -1,5 +1,5 @@
 import { SSH_KEYS } from '@baton/hadoop'
-import { findAddresses, NetworkError, preferredIp, silentLogger, sleep } from '@baton/runtime'
+import { findAddresses, NetworkError, poll, preferredIp, silentLogger, sleep } from '@baton/runtime'
 import type { ExecOptions, ExecResult } from '@baton/runtime'
 import { ms, row, text, word } from '@baton/runtime/settings'
 import type { Setting } from '@baton/runtime/settings'
@@ -247,14 +247,14 @@ export class SshFenceByTcpPort implements FenceMethod {
   }
 
   /** Gives an open port some time to close, and returns its state. */
-  async #awaitClose(target: FenceTarget, signal: AbortSignal): Promise<PortState> {
+  #awaitClose(target: FenceTarget, signal: AbortSignal): Promise<PortState> {
     const { clock } = this.#runtime
-    const endMs = clock.now() + CLOSE_WAIT_MS
-    for (;;) {
-      const state = await this.#probe(target)
-      if (state !== 'open' || signal.aborted || clock.now() >= endMs) return state
-      await sleep(clock, CLOSE_POLL_MS, signal)
-    }
+    return poll(() => this.#probe(target), {
+      now: () => clock.now(),
+      pause: () => sleep(clock, CLOSE_POLL_MS, signal),
+      limitMs: CLOSE_WAIT_MS,
+      isDone: state => state !== 'open' || signal.aborted,
+    })
   }
 
   /** This cannot be canceled, because a canceled attempt would look like a port that is not open. */
