@@ -61,11 +61,11 @@ page.addEventListener('click', event => {
 })
 
 /** One nameservice on the page. */
-interface Part extends Summary {
+interface NameserviceSection extends Summary {
   readonly content: () => Child
 }
 
-function buildParts(): readonly Part[] {
+function buildSections(): readonly NameserviceSection[] {
   const asked = nameservices.map(status => {
     const { failovers: past, turns, stalls: stalled, gaps } = historyFor(status.nameservice)
     const { atMs, lastActive } = status
@@ -143,21 +143,21 @@ function show(): void {
   const { trouble } = connection
   const [first] = nameservices
   if (first === undefined && trouble === undefined) return
-  const parts = buildParts()
-  const [only, another] = parts
+  const sections = buildSections()
+  const [only, another] = sections
   const notes = problem === undefined ? warnings : [problem, ...warnings]
   const wanted = element(
     'main',
     { id: 'page', class: trouble && 'outdated' },
     trouble && banner(trouble),
     notes.map(note => element('p', { class: 'files' }, withCode(sentence(note)))),
-    first === undefined ? undefined : [clock(first.atMs), verdict(parts, notes.length > 0)],
+    first === undefined ? undefined : [clock(first.atMs), verdict(sections, notes.length > 0)],
     only !== undefined && another === undefined
       ? only.content()
-      : sortByUrgency(parts).map(oneOfMany),
+      : sortByUrgency(sections).map(oneOfMany),
   )
   update(page, wanted)
-  const current = (problem === undefined ? '' : 'Old site files. ') + titleOf(parts, warnings)
+  const current = (problem === undefined ? '' : 'Old site files. ') + titleOf(sections, warnings)
   const text = trouble ? TROUBLES[trouble].news : visibleText(unmarked(current))
   // Screen readers announce this element on every write, so write it only if the text changed.
   if (news.textContent !== text) news.textContent = text
@@ -201,7 +201,7 @@ function clock(atMs: number): Element {
 }
 
 /** Renders one of several nameservices. A problem expands it, and only the reader closes it. */
-function oneOfMany({ name, tone, says, more, content }: Part): Element {
+function oneOfMany({ name, tone, says, more, content }: NameserviceSection): Element {
   const id = `ns-${name}`
   if (tone !== 'calm' && !toggled.has(id)) toggled.set(id, true)
   const isOpen = toggled.get(id) === true

@@ -15,7 +15,7 @@ import { countText, numberText, unbroken } from './words.ts'
  */
 type Grade = 'active' | 'well' | 'missing' | 'unknown'
 
-interface Part {
+interface DaemonBox {
   readonly grade: Grade
   readonly name?: string
   /** The component's own web page. */
@@ -30,29 +30,29 @@ interface Column {
   readonly title: string
   /** What the components in this column do. */
   readonly task: string
-  readonly parts: readonly Part[]
+  readonly boxes: readonly DaemonBox[]
 }
 
 export function topology(status: NameserviceStatus, move: Move | undefined): Element {
   const journals: Column = {
     title: 'JournalNodes',
     task: 'keep the edit log',
-    parts: journalNodes(status),
+    boxes: journalNodes(status),
   }
   const nameNodes: Column = {
     title: 'NameNodes',
     task: 'serve clients',
-    parts: status.nameNodes.map(node => ({ ...nameNode(node), ...inHeader(node, status, move) })),
+    boxes: status.nameNodes.map(node => ({ ...nameNode(node), ...inHeader(node, status, move) })),
   }
   const controllers: Column = {
     title: 'Controllers',
     task: 'run the election',
-    parts: status.nameNodes.flatMap(node => controller(node, status.atMs) ?? []),
+    boxes: status.nameNodes.flatMap(node => controller(node, status.atMs) ?? []),
   }
   const servers: Column = {
     title: 'Coordination service',
     task: 'holds the lock',
-    parts: coordinationServers(status),
+    boxes: coordinationServers(status),
   }
   return element(
     'section',
@@ -72,17 +72,17 @@ export function topology(status: NameserviceStatus, move: Move | undefined): Ele
   )
 }
 
-function column({ title, task, parts }: Column): Child {
-  if (parts.length === 0) return undefined
+function column({ title, task, boxes }: Column): Child {
+  if (boxes.length === 0) return undefined
   return element(
     'section',
     { class: 'column' },
     element('h3', {}, title, ' ', element('span', {}, task)),
-    element('ul', {}, parts.map(part)),
+    element('ul', {}, boxes.map(daemonBox)),
   )
 }
 
-function part({ grade, name, webUrl, state, address, software, facts }: Part): Element {
+function daemonBox({ grade, name, webUrl, state, address, software, facts }: DaemonBox): Element {
   // A component that does not answer would only repeat that in other words.
   const isShown = software.implementation !== null || grade !== 'missing'
   const runs = software.implementation === null ? 'software unknown' : softwareText(software)
@@ -119,9 +119,9 @@ function breakable(address: string): Child {
  * component to one shared vertical line between the columns.
  */
 function talk(to: 'left' | 'right', what: string, left: Column, right: Column): Child {
-  if (left.parts.length === 0 || right.parts.length === 0) return undefined
-  const ends = [left.parts, right.parts].flatMap((parts, side) =>
-    parts.map(({ grade }, at) => ({ side, grade, y: ((at + 0.5) / parts.length) * 100 })),
+  if (left.boxes.length === 0 || right.boxes.length === 0) return undefined
+  const ends = [left.boxes, right.boxes].flatMap((boxes, side) =>
+    boxes.map(({ grade }, at) => ({ side, grade, y: ((at + 0.5) / boxes.length) * 100 })),
   )
   const heights = ends.map(({ y }) => y)
   const line = (name: string, x: readonly [number, number], y: readonly [number, number]) =>
@@ -151,7 +151,7 @@ const NOT_CHECKED = {
   facts: ["it denies the console's user"],
 } as const
 
-function nameNode(node: NameNodeStatus): Part {
+function nameNode(node: NameNodeStatus): DaemonBox {
   const { id: name, address, webUrl, software, state, silence } = node
   const { isHealthy, isInSafeMode, obstacle } = node
   const known = { name, address, webUrl, software }
@@ -182,7 +182,7 @@ function inHeader(
   { id, state, takeover }: NameNodeStatus,
   { verdict }: NameserviceStatus,
   move: Move | undefined,
-): Partial<Part> {
+): Partial<DaemonBox> {
   if (move === undefined) {
     return state === 'active' && verdict.severity === 'critical' ? { grade: 'missing' } : {}
   }
@@ -227,7 +227,7 @@ function fencingText({ fencing }: NameNodeStatus): string | undefined {
 }
 
 /** Describes a NameNode's controller for the diagram. Undefined if automatic failover is off. */
-function controller({ id, controller: own }: NameNodeStatus, atMs: number): Part | undefined {
+function controller({ id, controller: own }: NameNodeStatus, atMs: number): DaemonBox | undefined {
   if (own === null) return undefined
   const { address, software, isAlive, lock } = own
   const name = `${id}’s controller`
@@ -249,7 +249,9 @@ const FAULTS = {
   outOfSync: 'out of sync',
 } as const
 
-function coordinationServers({ coordinationServers: all }: NameserviceStatus): readonly Part[] {
+function coordinationServers({
+  coordinationServers: all,
+}: NameserviceStatus): readonly DaemonBox[] {
   return all.map(
     ({ address, software, mode, isDiskFull, isDiskHung, silence, isReceivingSnapshot }) => ({
       grade: mode === null || isDiskFull || isDiskHung ? 'missing' : 'well',
@@ -267,7 +269,7 @@ function coordinationServers({ coordinationServers: all }: NameserviceStatus): r
   )
 }
 
-function journalNodes({ journalNodes: all }: NameserviceStatus): readonly Part[] {
+function journalNodes({ journalNodes: all }: NameserviceStatus): readonly DaemonBox[] {
   const newest = Math.max(0, maxOf(all.map(({ lastTxid }) => lastTxid ?? 0)))
   return all.map(({ address, software, lastTxid, isBehind, faults, silence, isDenied }) => {
     if (isDenied) return { address, software, ...NOT_CHECKED }

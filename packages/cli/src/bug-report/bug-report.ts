@@ -18,7 +18,7 @@ import { Configuration } from '@baton/hadoop'
 import { BUILD, messageOf } from '@baton/runtime'
 import { findHadoopHome } from '@baton/host/configuration/installed-configuration'
 import { wholeText } from '@baton/host/collection/collected-text'
-import { Collector, readWhole, type Part } from '@baton/host/collection/collector'
+import { Collector, readWhole, type ArchiveEntry } from '@baton/host/collection/collector'
 import {
   collectConfiguration,
   readIndirectSecrets,
@@ -162,8 +162,11 @@ async function collectFiles(collector: Collector, invocation: Invocation<Options
   )
 }
 
-function byUniqueName(parts: readonly Part[], secrets: Secrets): ReadonlyMap<string, Part> {
-  const named = new Map<string, Part>()
+function byUniqueName(
+  parts: readonly ArchiveEntry[],
+  secrets: Secrets,
+): ReadonlyMap<string, ArchiveEntry> {
+  const named = new Map<string, ArchiveEntry>()
   for (const part of parts.toSorted((a, b) => a.name.localeCompare(b.name))) {
     const wanted = safeName(secrets.clean(part.name))
     let name = wanted

@@ -1,4 +1,4 @@
-import { type Plan, planRecovery } from '@baton/journal/inspection/plan-recovery'
+import { type RecoveryPlan, planRecovery } from '@baton/journal/inspection/plan-recovery'
 import { majorityOf } from '@baton/runtime'
 import { InputError } from '@baton/runtime/command-errors'
 import { printJson } from '../shared/io/print.ts'
@@ -34,7 +34,7 @@ export async function recover(run: JournalRun): Promise<number> {
   return plan.choice.kind === 'contradiction' ? EXIT.problem : EXIT.ok
 }
 
-function describe({ epoch, segmentTxid, choice, holders }: Plan): string {
+function describe({ epoch, segmentTxid, choice, holders }: RecoveryPlan): string {
   const first = `The next writer would take epoch ${epoch} or a later one.\n`
   switch (choice.kind) {
     case 'nothing':

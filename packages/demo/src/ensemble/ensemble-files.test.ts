@@ -5,7 +5,7 @@ import { createNodeRuntime } from '@baton/runtime/node'
 import { ConfigError, parseZooCfg } from '@baton/server'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { InputError } from '@baton/runtime/command-errors'
-import { prepareEnsemble, type EnsembleAsked, type Member } from './ensemble-files.ts'
+import { prepareEnsemble, type EnsembleAsked, type LocalServer } from './ensemble-files.ts'
 
 const { disk } = createNodeRuntime()
 let directory = ''
@@ -14,7 +14,7 @@ beforeEach(async () => {
 })
 afterEach(() => rm(directory, { recursive: true }))
 
-const prepare = (asked: Partial<EnsembleAsked> = {}): Promise<readonly Member[]> =>
+const prepare = (asked: Partial<EnsembleAsked> = {}): Promise<readonly LocalServer[]> =>
   prepareEnsemble(disk, {
     directory,
     votersCount: 3,

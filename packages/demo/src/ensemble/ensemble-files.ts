@@ -6,7 +6,7 @@ import { formatAddress, readFile, replaceFile, type Address, type Disk } from '@
 import { parseMyId, readZooCfg, type ServerConfig } from '@baton/server'
 import { InputError } from '@baton/runtime/command-errors'
 
-export interface Member {
+export interface LocalServer {
   readonly id: number
   readonly observer: boolean
   readonly directory: string
@@ -16,13 +16,13 @@ export interface Member {
 }
 
 /** A server of the ensemble whose zoo.cfg and myid have not been written yet. */
-interface PlannedMember extends Member {
+interface PlannedServer extends LocalServer {
   readonly quorumPort: number
   readonly electionPort: number
 }
 
 /** A server of the ensemble whose zoo.cfg exists and has been parsed. */
-export interface PreparedMember extends Member {
+export interface PreparedServer extends LocalServer {
   readonly config: ServerConfig
 }
 
@@ -50,11 +50,11 @@ const ELECTION_PORT_OFFSET = 1707
 export async function prepareEnsemble(
   disk: Disk,
   asked: EnsembleAsked,
-): Promise<readonly PreparedMember[]> {
+): Promise<readonly PreparedServer[]> {
   await disk.makeDirectory(asked.directory)
   const plan = planMembers(asked, await knownClientPort(disk, asked))
   await refuseOthers(disk, asked, plan.length)
-  const members: PreparedMember[] = []
+  const members: PreparedServer[] = []
   for (const planned of plan) {
     await writeMissing(disk, planned, plan)
     await checkMyId(disk, planned)
@@ -65,7 +65,7 @@ export async function prepareEnsemble(
   return members
 }
 
-function planMembers(asked: EnsembleAsked, clientPort: number): readonly PlannedMember[] {
+function planMembers(asked: EnsembleAsked, clientPort: number): readonly PlannedServer[] {
   const { votersCount, observersCount, directory } = asked
   if (clientPort + ELECTION_PORT_OFFSET + votersCount + observersCount > 65_536) {
     throw new InputError(
@@ -85,8 +85,8 @@ function planMembers(asked: EnsembleAsked, clientPort: number): readonly Planned
 
 /** Builds the text of the zoo.cfg for one server of the local test ensemble. */
 function memberConfig(
-  { directory, clientAddress, observer }: Member,
-  peers: readonly PlannedMember[],
+  { directory, clientAddress, observer }: LocalServer,
+  peers: readonly PlannedServer[],
 ): string {
   const voters = peers.filter(peer => !peer.observer)
   return [
@@ -117,8 +117,8 @@ function memberConfig(
  */
 export async function writeMissing(
   disk: Disk,
-  member: Member,
-  peers: readonly PlannedMember[],
+  member: LocalServer,
+  peers: readonly PlannedServer[],
 ): Promise<void> {
   const { id, directory, file } = member
   const myid = `${directory}/data/myid`
@@ -161,7 +161,7 @@ async function refuseOthers(disk: Disk, asked: EnsembleAsked, count: number): Pr
 }
 
 /** Without this check, a wrong id would be reported as a conflict between two client ports. */
-async function checkMyId(disk: Disk, { id, file }: Member): Promise<void> {
+async function checkMyId(disk: Disk, { id, file }: LocalServer): Promise<void> {
   const config = await readZooCfg(disk, file, { isCopy: true })
   const path = `${config.dataDir}/myid`
   const bytes = await readFile(disk, path, MYID_BYTES_MAX)
@@ -170,7 +170,7 @@ async function checkMyId(disk: Disk, { id, file }: Member): Promise<void> {
   if (found !== id) throw new InputError(`${path} says ${found}, expected ${id}`)
 }
 
-function checkMember(config: ServerConfig, planned: Member, asked: EnsembleAsked): void {
+function checkMember(config: ServerConfig, planned: LocalServer, asked: EnsembleAsked): void {
   const { quorum } = config
   const voters = quorum?.verifier.voters.size ?? 0
   const observers = (quorum?.verifier.servers.size ?? 0) - voters

@@ -24,8 +24,8 @@ export interface QuickCodec<Value> {
 }
 
 export function quickCodec<Value extends object>(schema: DescMessage): QuickCodec<Value> {
-  let made: Plan | undefined
-  const plan = (): Plan => (made ??= buildPlan(schema))
+  let made: MessagePlan | undefined
+  const plan = (): MessagePlan => (made ??= buildPlan(schema))
   return {
     encode: value => {
       const writer = new WireWriter()
@@ -95,7 +95,7 @@ interface FieldPlan extends Kind {
   readonly bit: number
 }
 
-interface Plan {
+interface MessagePlan {
   /** The fields, in the order in which they are written. */
   readonly fields: readonly FieldPlan[]
   readonly byTag: readonly (FieldPlan | undefined)[]
@@ -103,7 +103,7 @@ interface Plan {
   readonly requiredBits: number
 }
 
-function buildPlan({ fields }: DescMessage): Plan {
+function buildPlan({ fields }: DescMessage): MessagePlan {
   assert(fields.length <= 32, 'a message must have a bit for each of its fields')
   const plans = fields.map((field, at) => {
     const kind = selectKind(field)
@@ -131,7 +131,7 @@ function selectKind(field: DescField): Kind {
   return kind
 }
 
-function messageKind(plan: Plan): Kind {
+function messageKind(plan: MessagePlan): Kind {
   return {
     wireType: LengthDelimited,
     read: reader => {
@@ -146,7 +146,7 @@ function messageKind(plan: Plan): Kind {
   }
 }
 
-function writeFields({ fields }: Plan, writer: WireWriter, values: Fields): void {
+function writeFields({ fields }: MessagePlan, writer: WireWriter, values: Fields): void {
   for (const { name, tag, write, isList, isRequired } of fields) {
     const value = values[name]
     if (value === undefined) {
@@ -161,7 +161,7 @@ function writeFields({ fields }: Plan, writer: WireWriter, values: Fields): void
   }
 }
 
-function readQuickly(plan: Plan, bytes: Uint8Array): Fields | undefined {
+function readQuickly(plan: MessagePlan, bytes: Uint8Array): Fields | undefined {
   try {
     return readFields(plan, new WireReader(bytes), bytes.length)
   } catch {
@@ -169,7 +169,7 @@ function readQuickly(plan: Plan, bytes: Uint8Array): Fields | undefined {
   }
 }
 
-function readFields(plan: Plan, reader: WireReader, end: number): Fields | undefined {
+function readFields(plan: MessagePlan, reader: WireReader, end: number): Fields | undefined {
   const values: Record<string, unknown> = {}
   let seenBits = 0
   while (reader.at < end) {

@@ -16,7 +16,7 @@ const OUTPUT_BYTES_MAX = 32 * PART_BYTES_MAX
 /** `journalctl` says this if no unit matches a pattern. */
 const NO_SUCH_UNIT = 'Failed to add filter for units'
 
-export interface Part extends Pick<ParsedFile, 'render'> {
+export interface ArchiveEntry extends Pick<ParsedFile, 'render'> {
   /** The wanted path in the archive. */
   readonly name: string
   /** The file or the command from which the part comes. */
@@ -29,7 +29,7 @@ export interface Missing {
 }
 
 export class Collector {
-  readonly parts: Part[] = []
+  readonly parts: ArchiveEntry[] = []
   /** The settings of all configuration files, also of those that are left out. */
   readonly settings: Setting[] = []
   readonly missing: Missing[] = []
@@ -43,7 +43,7 @@ export class Collector {
     this.#deadlineMs = clock.now() + TOTAL_MS_MAX
   }
 
-  addText(part: Pick<Part, 'name' | 'source'>, text: string): void {
+  addText(part: Pick<ArchiveEntry, 'name' | 'source'>, text: string): void {
     this.parts.push({ ...part, render: secrets => secrets.clean(text) })
   }
 
@@ -67,7 +67,7 @@ export class Collector {
 
   /** Adds the output of a program, whatever its exit code: a broken cluster is the usual case. */
   async run(
-    { name, source }: Pick<Part, 'name' | 'source'>,
+    { name, source }: Pick<ArchiveEntry, 'name' | 'source'>,
     command: readonly string[],
   ): Promise<void> {
     await this.attempt(source, async () => {

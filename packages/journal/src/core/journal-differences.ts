@@ -28,7 +28,7 @@ export interface Range {
 }
 
 /** The result of downloading and hashing one range of edits from one JournalNode. */
-export interface Part {
+export interface HashedRange {
   readonly journalNode: string
   /**
    * The hash of all edit log ops in the range of txids. The padding at the end of a segment file is
@@ -39,7 +39,7 @@ export interface Part {
 }
 
 export interface Compared extends Omit<Range, 'holders'> {
-  readonly parts: readonly Part[]
+  readonly parts: readonly HashedRange[]
 }
 
 export interface Overview {
@@ -109,7 +109,7 @@ export function compareSegmentLists({ answered: answers, size, dueTxid }: Quorum
  * Finds edits that none of the answering JournalNodes has. These are gaps between segments, and
  * committed edits after the end of the last segment.
  */
-function findMissingEverywhere({ answered, dueTxid }: Survey): readonly Problem[] {
+function findMissingEverywhere({ answered, dueTxid }: AnsweredQuorum): readonly Problem[] {
   const logs = answered.flatMap(peer => peer.logs).sort((a, b) => a.startTxId - b.startTxId)
   const problems: Problem[] = []
   const add = (firstTxid: number, lastTxid: number): void => {
@@ -146,7 +146,7 @@ export function silentProblems(silent: readonly SilentPeer[], size: number): rea
 }
 
 type Found = Omit<Overview, 'committedTxid'>
-interface Survey extends Required<Quorum>, Pick<Overview, 'committedTxid'> {
+interface AnsweredQuorum extends Required<Quorum>, Pick<Overview, 'committedTxid'> {
   readonly answered: readonly Indexed[]
 }
 /** A JournalNode's segments, indexed by first txid because there may be thousands. */
@@ -166,7 +166,7 @@ function withLogsByStart(peer: PeerJournal): Indexed {
   return { ...peer, logAt }
 }
 
-function segmentAt(quorum: Survey, start: number): Found {
+function segmentAt(quorum: AnsweredQuorum, start: number): Found {
   const { answered, size } = quorum
   const held = answered.flatMap(peer => {
     const log = peer.logAt.get(start)
@@ -198,7 +198,7 @@ function segmentAt(quorum: Survey, start: number): Found {
  * committed edits is reported as a problem, and its copy is left out of the comparison.
  */
 function inProgressAt(
-  { answered, size, dueTxid, committedTxid }: Survey,
+  { answered, size, dueTxid, committedTxid }: AnsweredQuorum,
   held: readonly Held[],
   start: number,
 ): Found {
@@ -238,7 +238,7 @@ function lacks({ address }: PeerJournal, segment: string, problem: string, advic
 
 /** Reports the JournalNodes whose copy of a segment is incomplete or differs from the others. */
 export function findDifferences(all: readonly Compared[], quorumSize: number): readonly Problem[] {
-  const partsAt = new Map<number, readonly Part[]>()
+  const partsAt = new Map<number, readonly HashedRange[]>()
   for (const { firstTxid, parts } of all) {
     partsAt.set(firstTxid, [...(partsAt.get(firstTxid) ?? []), ...parts])
   }
@@ -251,7 +251,7 @@ export function findDifferences(all: readonly Compared[], quorumSize: number): r
  */
 function differencesAt(
   { firstTxid, lastTxid, isInProgress, parts }: Compared,
-  rivals: readonly Part[],
+  rivals: readonly HashedRange[],
   quorumSize: number,
 ): readonly Problem[] {
   const whole = rivals.filter(({ problem }) => problem === undefined).map(({ digest }) => digest)

@@ -9,7 +9,7 @@ import { segmentUrl } from '../core/edit-log/segment-url.ts'
 import type { JournalPeers } from '../journal-node/sync/quorum-members.ts'
 import type { PeerJournal, PeerTools } from '../journal-node/sync/journal-peers.ts'
 import { isPurged, compareSegmentLists, silentProblems } from '../core/journal-differences.ts'
-import type { Compared, Overview, Part, Range } from '../core/journal-differences.ts'
+import type { Compared, Overview, HashedRange, Range } from '../core/journal-differences.ts'
 import { mapConcurrently } from '../map-concurrently.ts'
 import { askAll } from './ask-all.ts'
 
@@ -94,7 +94,7 @@ async function hashCopy(
   { tools, peers, isPurgedNow }: Reading,
   { address, info, web }: PeerJournal,
   { firstTxid, lastTxid }: { readonly firstTxid: number; readonly lastTxid: number },
-): Promise<Part | undefined> {
+): Promise<HashedRange | undefined> {
   const journalNode = formatAddress(address)
   const owner = { journalId: peers.journalId, namespace: { storageInfo: info } }
   const url = segmentUrl(address.host, web, owner, firstTxid) ?? ''

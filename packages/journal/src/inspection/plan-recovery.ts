@@ -4,14 +4,14 @@ import { chooseSegment } from '../core/writer/segment-recovery-comparator.ts'
 import type { PeerJournal } from '../journal-node/sync/journal-peers.ts'
 import type { RecoveryChoice } from '../core/writer/segment-recovery-comparator.ts'
 
-export interface Plan {
+export interface RecoveryPlan {
   readonly epoch: number
   readonly segmentTxid: number | undefined
   readonly choice: RecoveryChoice
   readonly holders: readonly string[]
 }
 
-export function planRecovery(answered: readonly PeerJournal[]): Plan {
+export function planRecovery(answered: readonly PeerJournal[]): RecoveryPlan {
   const epoch = Math.max(0, maxOf(answered.map(({ promisedEpoch }) => promisedEpoch))) + 1
   const starts = answered.flatMap(({ logs }) => logs.map(({ startTxId }) => startTxId))
   const segmentTxid = starts.length === 0 ? undefined : maxOf(starts)

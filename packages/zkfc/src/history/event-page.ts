@@ -40,7 +40,7 @@ export interface EventsPage {
   readonly hasGap: boolean
 }
 
-interface Part {
+interface EventFile {
   readonly id: string
   readonly file: DiskFile
   readonly size: number
@@ -57,30 +57,30 @@ export async function readEventPage(
   path: string,
   request: EventsRequest,
 ): Promise<EventsPage> {
-  const parts = await openParts(disk, path)
+  const files = await openFiles(disk, path)
   try {
-    return await readFrom(parts, request)
+    return await readFrom(files, request)
   } finally {
-    await Promise.all(parts.map(({ file }) => file.close()))
+    await Promise.all(files.map(({ file }) => file.close()))
   }
 }
 
-async function readFrom(parts: readonly Part[], request: EventsRequest): Promise<EventsPage> {
+async function readFrom(files: readonly EventFile[], request: EventsRequest): Promise<EventsPage> {
   const { after = '', sinceMs = -Infinity } = request
   const [id, offset] = after.split(':')
-  const known = parts.findIndex(part => part.id === id)
+  const known = files.findIndex(opened => opened.id === id)
   const hasGap = after !== '' && known < 0
   let cursor = { index: known, offset: Math.max(0, Number(offset) || 0) }
   if (known < 0) {
     const isNewest = after === '' && request.sinceMs === undefined
-    cursor = isNewest ? await newestPage(parts) : await cursorBefore(parts, sinceMs)
+    cursor = isNewest ? await newestPage(files) : await cursorBefore(files, sinceMs)
   }
   for (;;) {
-    const part = parts[cursor.index]
-    if (part === undefined) return { events: [], next: after, hasMore: false, hasGap }
-    const bytes = await part.file.read(cursor.offset, PAGE_BYTES)
+    const opened = files[cursor.index]
+    if (opened === undefined) return { events: [], next: after, hasMore: false, hasGap }
+    const bytes = await opened.file.read(cursor.offset, PAGE_BYTES)
     const end = bytes.lastIndexOf(NEWLINE) + 1
-    const isLast = cursor.index === parts.length - 1
+    const isLast = cursor.index === files.length - 1
     // An incomplete line at the end of the rotated file was torn by a crash. Go on to the next
     // file.
     if (end === 0 && !isLast) {
@@ -93,27 +93,27 @@ async function readFrom(parts: readonly Part[], request: EventsRequest): Promise
     const next = cursor.offset + readBytes
     return {
       events: lines.flatMap(line => parseEventLine(line) ?? []).filter(({ at }) => at >= sinceMs),
-      next: `${part.id}:${next}`,
-      hasMore: !isLast || (readBytes > 0 && next < part.size),
+      next: `${opened.id}:${next}`,
+      hasMore: !isLast || (readBytes > 0 && next < opened.size),
       hasGap,
     }
   }
 }
 
 /** Opens the rotated file and the current file, and returns them in that order. */
-async function openParts(disk: Pick<Disk, 'open'>, path: string): Promise<readonly Part[]> {
+async function openFiles(disk: Pick<Disk, 'open'>, path: string): Promise<readonly EventFile[]> {
   // Open the current file before the rotated one. If a rotation happens between the two calls, the
   // same file is opened twice, which is detected below. In the other order, a file would be missed.
-  const current = await openPart(disk, path)
-  const older = await openPart(disk, `${path}${OLDER}`)
+  const current = await openFile(disk, path)
+  const older = await openFile(disk, `${path}${OLDER}`)
   if (older !== undefined && older.id === current?.id) {
     await older.file.close()
     return [current]
   }
-  return [older, current].flatMap(part => part ?? [])
+  return [older, current].flatMap(opened => opened ?? [])
 }
 
-async function openPart(disk: Pick<Disk, 'open'>, path: string): Promise<Part | undefined> {
+async function openFile(disk: Pick<Disk, 'open'>, path: string): Promise<EventFile | undefined> {
   const file = await disk.open(path, 'read').catch(unlessMissing)
   if (file === undefined) return undefined
   const size = await file.size()
@@ -126,11 +126,11 @@ function timeIn(line: string): number | undefined {
   return digits === undefined ? undefined : Number(digits)
 }
 
-async function newestPage(parts: readonly Part[]): Promise<Cursor> {
-  const index = parts.length - 1
-  const part = parts[index]
-  if (part === undefined) return { index, offset: 0 }
-  const found = await lineAfter(part, Math.max(0, part.size - PAGE_BYTES))
+async function newestPage(files: readonly EventFile[]): Promise<Cursor> {
+  const index = files.length - 1
+  const opened = files[index]
+  if (opened === undefined) return { index, offset: 0 }
+  const found = await lineAfter(opened, Math.max(0, opened.size - PAGE_BYTES))
   return { index, offset: found?.offset ?? 0 }
 }
 
@@ -138,12 +138,12 @@ async function newestPage(parts: readonly Part[]): Promise<Cursor> {
  * Finds where to start reading the event file for the events from the time `sinceMs` onward. The
  * position may be up to one page before the first such event.
  */
-async function cursorBefore(parts: readonly Part[], sinceMs: number): Promise<Cursor> {
-  for (let index = parts.length - 1; index >= 0 && sinceMs > -Infinity; index -= 1) {
-    const part = parts[index]
-    if (part === undefined) break
-    for (let from = part.size - PAGE_BYTES; from > -PAGE_BYTES; from -= PAGE_BYTES) {
-      const found = await lineAfter(part, Math.max(0, from))
+async function cursorBefore(files: readonly EventFile[], sinceMs: number): Promise<Cursor> {
+  for (let index = files.length - 1; index >= 0 && sinceMs > -Infinity; index -= 1) {
+    const opened = files[index]
+    if (opened === undefined) break
+    for (let from = opened.size - PAGE_BYTES; from > -PAGE_BYTES; from -= PAGE_BYTES) {
+      const found = await lineAfter(opened, Math.max(0, from))
       if (found !== undefined && found.at < sinceMs) return { index, offset: found.offset }
     }
   }
@@ -152,7 +152,7 @@ async function cursorBefore(parts: readonly Part[], sinceMs: number): Promise<Cu
 
 /** Finds the first complete line after the offset `from`. */
 async function lineAfter(
-  { file }: Part,
+  { file }: EventFile,
   from: number,
 ): Promise<{ readonly offset: number; readonly at: number } | undefined> {
   const bytes = await file.read(from, LINE_BYTES)

@@ -10,7 +10,7 @@ import {
 import type { WebEndpoint } from '@baton/hadoop'
 import { NO_FACTS, type ServingFacts } from '../core/readiness/readiness.ts'
 import { mayProtectBlocks } from '../core/readiness/safe-mode-guard.ts'
-import type { Survey } from '../core/readiness/succession.ts'
+import type { ReadinessSurvey } from '../core/readiness/succession.ts'
 
 export interface FactSource {
   readonly id: string
@@ -22,7 +22,7 @@ export async function fetchServingFacts(
   local: FactSource,
   remotes: readonly FactSource[],
   staleIntervalMs: number,
-): Promise<Pick<Survey, 'own' | 'others'>> {
+): Promise<Pick<ReadinessSurvey, 'own' | 'others'>> {
   const own = await query(local, staleIntervalMs, false)
   // If all DataNodes are down, another NameNode may go on counting them as fine for five minutes.
   // Its outdated count must not cause a handover, so the others have to list their last heartbeats.

@@ -7,7 +7,12 @@ import { cmd, DiskError, formatAddress } from '@baton/runtime'
 import { ConfigError } from '@baton/server'
 import { until } from '@baton/runtime/node/until'
 import { OwnProcesses, type OwnProcess, type ProcessEnd } from '@baton/runtime/node/own-processes'
-import { prepareEnsemble, describeLogLine, serverMode, type Member } from '@baton/demo/ensemble'
+import {
+  prepareEnsemble,
+  describeLogLine,
+  serverMode,
+  type LocalServer,
+} from '@baton/demo/ensemble'
 import { CommandFailure, InputError } from '@baton/runtime/command-errors'
 import { INTERRUPTS, type CliIo } from '../../shared/io/cli-io.ts'
 import { EXIT } from '../../shared/command-line/exit-codes.ts'
@@ -62,7 +67,7 @@ function failureText({ directory }: EnsembleArguments, error: unknown): string |
 async function serve(
   io: CliIo,
   given: EnsembleArguments,
-  members: readonly Member[],
+  members: readonly LocalServer[],
 ): Promise<number> {
   const runtime = await io.runtime()
   const stopping = new AbortController()
@@ -81,7 +86,7 @@ async function serve(
   let isServing = false
   let isInterrupted = false
   let failed: number | undefined
-  const start = ({ id, file }: Member): OwnProcess => {
+  const start = ({ id, file }: LocalServer): OwnProcess => {
     const options = ['--log-level', given.level, '--until-stdin-ends']
     const own = processes.start([...io.program, 'server', ...options, file], line => {
       io.stderr(`[${id}] ${given.json ? line : describeLogLine(line)}\n`)

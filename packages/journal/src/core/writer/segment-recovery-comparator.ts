@@ -33,41 +33,41 @@ export type RecoveryChoice =
   | { readonly kind: 'contradiction'; readonly why: string }
 
 export function chooseSegment(candidates: readonly Candidate[]): RecoveryChoice {
-  const parts = candidates.flatMap(({ node, answer }) => {
+  const copies = candidates.flatMap(({ node, answer }) => {
     const { segmentState: segment } = answer
     return segment === undefined ? [] : [{ node, segment, seenEpoch: seenEpochOf(answer) }]
   })
-  const odd = parts.find(({ segment: { startTxId, endTxId } }) => {
-    return endTxId < startTxId || startTxId !== parts[0]?.segment.startTxId
+  const odd = copies.find(({ segment: { startTxId, endTxId } }) => {
+    return endTxId < startTxId || startTxId !== copies[0]?.segment.startTxId
   })
   if (odd !== undefined) {
     const { startTxId, endTxId } = odd.segment
     return { kind: 'contradiction', why: `said to be ${startTxId}-${endTxId}` }
   }
-  const finalized = parts.filter(({ segment }) => !segment.isInProgress)
+  const finalized = copies.filter(({ segment }) => !segment.isInProgress)
   const ends = new Set(finalized.map(({ segment }) => segment.endTxId))
   if (ends.size > 1) {
     const why = `finalized with different ends: ${[...ends].sort((a, b) => a - b).join(', ')}`
     return { kind: 'contradiction', why }
   }
-  const [best, ...rest] = finalized.length > 0 ? finalized : parts
+  const [best, ...rest] = finalized.length > 0 ? finalized : copies
   if (best === undefined) return { kind: 'nothing' }
   let chosen = best
-  for (const part of rest) if (compare(part, chosen) > 0) chosen = part
+  for (const copy of rest) if (compare(copy, chosen) > 0) chosen = copy
   const { segment } = chosen
   return {
     kind: 'segment',
     segment,
-    holders: parts.filter(part => compare(part, chosen) === 0).map(({ node }) => node),
+    holders: copies.filter(copy => compare(copy, chosen) === 0).map(({ node }) => node),
   }
 }
 
-interface Part {
+interface SegmentCopy {
   readonly segment: SegmentState
   readonly seenEpoch: number
 }
 
-function compare(a: Part, b: Part): number {
+function compare(a: SegmentCopy, b: SegmentCopy): number {
   if (a.segment.isInProgress !== b.segment.isInProgress) return a.segment.isInProgress ? -1 : 1
   if (!a.segment.isInProgress) return a.segment.endTxId - b.segment.endTxId
   return a.seenEpoch - b.seenEpoch || a.segment.endTxId - b.segment.endTxId

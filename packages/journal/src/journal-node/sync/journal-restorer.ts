@@ -70,7 +70,7 @@ export async function restore(
   others: readonly JournalPeers['all'][number][],
   memory: RestoreMemory,
 ): Promise<Restoration> {
-  const survey = async (newestCount?: number): Promise<Restoration | Plan> => {
+  const survey = async (newestCount?: number): Promise<Restoration | RestorePlan> => {
     const askedMs = tools.clock.now()
     const asking = others.map(address => askPeer(tools, address, peers, newestCount))
     const answers = await Promise.all(asking)
@@ -119,14 +119,14 @@ export async function restore(
   return { kind: 'restored' }
 }
 
-interface Plan {
+interface RestorePlan {
   readonly kind: 'ready'
   readonly info: StorageInfo
   readonly answering: readonly PeerJournal[]
   readonly wanted: readonly WantedSegment[]
 }
 
-interface Survey {
+interface PeerAnswers {
   readonly answers: readonly (PeerJournal | SilentPeer)[]
   readonly askedMs: number
   /** The number of all JournalNodes, including this one. */
@@ -137,9 +137,9 @@ interface Survey {
 async function judge(
   tools: RestoreTools,
   { openedMs }: JournalDriver,
-  { answers, askedMs, size }: Survey,
+  { answers, askedMs, size }: PeerAnswers,
   memory: RestoreMemory,
-): Promise<Restoration | Plan> {
+): Promise<Restoration | RestorePlan> {
   const answering = answers.filter(answer => 'info' in answer)
   const silent = answers.filter(answer => 'why' in answer)
   const [first] = answering

@@ -4,7 +4,7 @@ import { formatCallerContext } from './reason.ts'
 import type { Called } from '../inputs-and-effects.ts'
 import { findObstacle } from '../readiness/readiness.ts'
 import { HandoverPolicy, isColdStart, isOutranked } from '../readiness/succession.ts'
-import type { HandoverOrder, Survey } from '../readiness/succession.ts'
+import type { HandoverOrder, ReadinessSurvey } from '../readiness/succession.ts'
 import { isFault, TAKEOVER_ANSWER_MS } from '../readiness/takeover.ts'
 import type { FailoverSettings } from '../settings.ts'
 import type { StepContext } from '../step-context.ts'
@@ -100,7 +100,10 @@ export class ReadinessWatch {
     const better = facts.peers?.filter(one =>
       successors.judgePeer(one, facts).obstacles.every(({ kind }) => kind === 'fencing'),
     )
-    const survey: Survey = { ...this.#nameNodes, betterIds: better?.map(({ id }) => id) ?? [] }
+    const survey: ReadinessSurvey = {
+      ...this.#nameNodes,
+      betterIds: better?.map(({ id }) => id) ?? [],
+    }
     this.#isColdStart = isColdStart(survey, this.#isColdStart)
     this.isOutranked = isOutranked(survey, this.#isColdStart)
     const isHolding = isUndisturbed(standing) && standing.session.state === 'connected'

@@ -11,7 +11,7 @@ import {
 import type { ServingFacts } from './readiness.ts'
 import { findSafeModeRisk } from './safe-mode-guard.ts'
 
-export interface Survey {
+export interface ReadinessSurvey {
   readonly own: ServingFacts
   readonly others: readonly ServingFacts[]
   /**
@@ -26,7 +26,7 @@ export interface Survey {
  * `before` is the result for the previous survey, or true for the first one.
  */
 export function isColdStart(
-  { own, others }: Pick<Survey, 'own' | 'others'>,
+  { own, others }: Pick<ReadinessSurvey, 'own' | 'others'>,
   before: boolean,
 ): boolean {
   const active = [own, ...others].find(({ status }) => status?.state === 'active')
@@ -40,7 +40,7 @@ export function isColdStart(
  * Nor is it at a cold start while our standby is in safe mode: only a NameNode that is active when
  * the block reports arrive can notice that it was started from an old image.
  */
-export function isOutranked({ own, others, betterIds }: Survey, isCold: boolean): boolean {
+export function isOutranked({ own, others, betterIds }: ReadinessSurvey, isCold: boolean): boolean {
   if (isCold && safeModeMessage(own) !== '') return false
   return others.length > 1 && betterIds.length > 0
 }
@@ -50,7 +50,7 @@ export const HANDOVER_INTERVAL_MS = 600_000
 /** If two surveys are further apart than this, nothing is known about the time between them. */
 const SURVEY_GAP_MS_MAX = 30_000
 
-export interface HandoverInput extends Survey {
+export interface HandoverInput extends ReadinessSurvey {
   /**
    * True if our NameNode is active and answers requests, and automatic failover is not paused. A
    * NameNode that is only busy also processes no heartbeats, and must keep its role.
