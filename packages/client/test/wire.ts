@@ -6,6 +6,8 @@ import type { AnyType } from '@baton/jute'
 export const SESSION_ID = 0x100000a1b2c30001n
 export const PASSWORD = Buffer.from('0123456789abcdef')
 
+const SYNC_CONNECTED = 3
+
 export const STAT: jute.Stat = {
   czxid: 3,
   mzxid: 4,
@@ -58,7 +60,7 @@ export function reply(xid: number, options: ReplyOptions = {}): Buffer {
 }
 
 export function event(type: number, path: string, zxid = -1): Buffer {
-  const body = { type, state: jute.KeeperState.syncConnected, path }
+  const body = { type, state: SYNC_CONNECTED, path }
   return reply(jute.Xid.notification, { zxid, body: [jute.WatcherEvent, body] })
 }
 

@@ -37,19 +37,6 @@ export const EventType = {
 } as const
 export type EventType = (typeof EventType)[keyof typeof EventType]
 
-export const KeeperState = {
-  unknown: -1,
-  disconnected: 0,
-  noSyncConnected: 1,
-  syncConnected: 3,
-  authFailed: 4,
-  connectedReadOnly: 5,
-  saslAuthenticated: 6,
-  closed: 7,
-  expired: -112,
-} as const
-export type KeeperState = (typeof KeeperState)[keyof typeof KeeperState]
-
 export const WatcherType = {
   children: 1,
   data: 2,

@@ -1,5 +1,6 @@
 /** Frames recorded between a Java failover controller and Apache ZooKeeper 3.8. */
 import { describe, expect, test } from 'vitest'
+import { StatPersisted } from '../test/stat-persisted.ts'
 import * as jute from './index.ts'
 import { encode, frame, OpCode, Reader, Writer } from './index.ts'
 import type { AnyType } from './index.ts'
@@ -142,7 +143,7 @@ const captured: readonly (readonly [string, string, readonly Part[]])[] = [
         jute.WatcherEvent,
         {
           type: jute.EventType.nodeDeleted,
-          state: jute.KeeperState.syncConnected,
+          state: 3, // SyncConnected
           path: LOCK,
         },
       ],
@@ -169,5 +170,5 @@ describe.each(captured)('the recorded frame "%s"', (_name, hex, parts) => {
 
 test('a Stat has 68 bytes on the wire and 60 bytes in a snapshot', () => {
   expect(encode(jute.Stat, rootStat)).toHaveLength(68)
-  expect(encode(jute.StatPersisted, rootStat)).toHaveLength(60)
+  expect(encode(StatPersisted, rootStat)).toHaveLength(60)
 })

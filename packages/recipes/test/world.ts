@@ -4,8 +4,9 @@
  */
 import { ZooKeeper } from '@baton/client'
 import { Simulation } from '@baton/simulation'
-import { parseZooCfg, resolveQuorum, startServer } from '@baton/server'
+import { parseZooCfg, startServer } from '@baton/server'
 import { intercept } from '../../../test/simulated/worlds/intercept.ts'
+import { resolveQuorum } from '../../server/test/support/resolve-quorum.ts'
 
 const CONFIG = `dataDir=/data
 tickTime=500

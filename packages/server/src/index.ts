@@ -32,7 +32,7 @@ export { SERVER_SETTINGS } from './config/server-settings.ts'
 export { quorumBindAddresses } from './config/quorum-config.ts'
 export { secureClientAddress } from './config/tls-config.ts'
 export { prepareServer }
-export { parseMyId, resolveQuorum, withMyId } from './config/my-id.ts'
+export { parseMyId, withMyId } from './config/my-id.ts'
 export type { QuorumConfig } from './config/quorum-config.ts'
 export { applyAssignments } from './config/shell-assignments.ts'
 export { readZooCfg } from './config/read-zoo-cfg.ts'

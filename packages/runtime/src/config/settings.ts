@@ -167,20 +167,6 @@ export function bytes(min = 0, max = INT_MAX): ValueType<number> {
   return whole(min, max, 'bytes')
 }
 
-/** A size that is configured in KiB and returned in bytes. */
-export function kib(min = 0): ValueType<number> {
-  const { unit, read } = whole(min, INT_MAX, 'KiB')
-  return { unit, read: text => read(text) * 1024 }
-}
-
-export const decimal: ValueType<number> = {
-  unit: '',
-  read(text) {
-    if (/^[+-]?(\d+\.?\d*|\.\d+)$/.test(text)) return Number(text)
-    throw new RangeError('expected a decimal number')
-  },
-}
-
 /**
  * The type for a boolean configuration value that must be `true` or `false`. Any other text is an
  * error, whereas Java's `Boolean.parseBoolean` would silently read a typo as false.

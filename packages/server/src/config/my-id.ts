@@ -21,15 +21,6 @@ const RELATIVE =
   'If this server has data already, change to its working directory instead, because dataDir is a relative path.'
 const RULE = "it must contain the number N of this server's server.N line"
 
-/**
- * Reads `myid` and completes the configuration of a member of an ensemble. Throws `ConfigError` if
- * the file is missing or invalid, and passes disk errors on.
- */
-export async function resolveQuorum(disk: Disk, config: ServerConfig): Promise<ServerConfig> {
-  const myId = await readMyId(disk, config)
-  return myId === undefined ? config : withMyId(config, myId)
-}
-
 /** Returns the number in `myid`, or undefined for a standalone server. */
 export async function readMyId(disk: Disk, config: ServerConfig): Promise<number | undefined> {
   const { quorum } = config

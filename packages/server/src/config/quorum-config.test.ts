@@ -4,9 +4,10 @@ import { join } from 'node:path'
 import { createNodeRuntime } from '@baton/runtime/node'
 import { execa } from 'execa'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
+import { resolveQuorum } from '../../test/support/resolve-quorum.ts'
 import { ConfigError, parseZooCfg, type ServerConfig } from './config.ts'
 import { quorumBindAddresses } from './quorum-config.ts'
-import { resolveQuorum, withMyId } from './my-id.ts'
+import { withMyId } from './my-id.ts'
 
 const TICKS = 'initLimit=10\nsyncLimit=5\n'
 const THREE = [1, 2, 3].map(sid => `server.${sid}=zk${sid}:2888:3888`)

@@ -17,7 +17,7 @@ import type { PeerAddresses } from '../core/membership/server-line.ts'
 export interface QuorumConfig extends Omit<QuorumValues, 'initLimit' | 'syncLimit'> {
   readonly initLimit: number
   readonly syncLimit: number
-  /** This server's id; -1 until `resolveQuorum` or `withMyId` has set it. */
+  /** This server's id; -1 until `withMyId` has set it. */
   readonly myId: number
   /** Whether this server is an observer; false until its id is known. */
   readonly observer: boolean

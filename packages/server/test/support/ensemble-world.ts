@@ -6,10 +6,10 @@ import { Simulation, type SimProcess } from '@baton/simulation'
 import { parseZooCfg, type OtherSettings } from '../../src/config/config.ts'
 import { startServer } from '../../src/index.ts'
 import { resolveJaas } from '../../src/config/jaas-config.ts'
-import { resolveQuorum } from '../../src/config/my-id.ts'
 import type { RunningServer } from '../../src/server.ts'
 import { asClient, ClientSide } from './client-side.ts'
 import type { Asked, RawClient } from './raw-client.ts'
+import { resolveQuorum } from './resolve-quorum.ts'
 
 const CLIENT_PORT = 2181
 

@@ -1,6 +1,7 @@
 /** Creates txns as the prepare stage would, applies them to a tree, and keeps them for replays. */
 import { OpCode, OPEN_ACL_UNSAFE, Writer } from '@baton/jute'
-import type { ACL, Stat, StatPersisted, TxnHeader } from '@baton/jute'
+import type { ACL, Stat, TxnHeader } from '@baton/jute'
+import type { StatPersisted } from '../../../jute/test/stat-persisted.ts'
 import { DataTree } from '../../src/core/tree/data-tree.ts'
 import type { DataTreeOptions, TxnResult } from '../../src/core/tree/data-tree.ts'
 import { DIGEST_VERSION } from '../../src/core/tree/digest.ts'
