@@ -1,14 +1,16 @@
-import type { PeerJournal, SilentPeer } from '@baton/journal'
+import { journalNodeBean, journalNodeSoftware, openWebAccess, readBean } from '@baton/hadoop'
+import { webUrlOf, type PeerJournal, type SilentPeer } from '@baton/journal'
 import { formatAddress, maxOf, softwareText, UNKNOWN_SOFTWARE, type Software } from '@baton/runtime'
 import { findUnusableJournalNodes, completeAdvice } from '@baton/diagnosis/status'
 import { printJson, table } from '../shared/io/print.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import { queryStatusOnce } from '../shared/cluster/query-once.ts'
-import { askSoftware } from './ask-software.ts'
 import { askJournal } from './journal-run.ts'
 import type { JournalRun } from './journal-run.ts'
 import { findUnready } from './unready-nodes.ts'
 import { detectPage } from '../shared/io/text-page.ts'
+
+const SOFTWARE_WITHIN_MS = 2_000
 
 /**
  * `baton journal ls`: lists the epochs and segments of each JournalNode. The command fails if any
@@ -143,4 +145,22 @@ function segmentRows(
     }),
   ])
   return [head, ...rows]
+}
+
+/** Returns the software of each JournalNode whose `/jmx` can be read, by its RPC address. */
+async function askSoftware(
+  { conf, runtime, login }: JournalRun,
+  nodes: readonly PeerJournal[],
+): Promise<ReadonlyMap<string, Software>> {
+  const access = await openWebAccess({ conf, runtime, credential: login.credential })
+  const found = nodes.map(async ({ address, web }) => {
+    const endpoint = { access, url: webUrlOf(address, web) }
+    const { bean } = await readBean(
+      endpoint,
+      journalNodeBean('JournalNodeInfo'),
+      SOFTWARE_WITHIN_MS,
+    )
+    return bean === undefined ? [] : [[formatAddress(address), journalNodeSoftware(bean)] as const]
+  })
+  return new Map((await Promise.all(found)).flat())
 }
