@@ -7,7 +7,8 @@
  * "The lease" in deploy/failover.md lists the rows 1 to 5, and "Automatic actions" has row 6.
  *
  * | row | NameNode | cause                   | proof                                               |
- * | 1   | frozen   | it was replaced         | The breadcrumb names only other NameNodes.          |
+ * | 1   | frozen   | it was replaced         | The breadcrumb names only other NameNodes, and no   |
+ * |     |          |                         | step-down is recorded.                              |
  * | 2   | frozen   | it was replaced         | A majority of the JournalNodes has promised a newer |
  * |     |          |                         | epoch, that epoch is not our NameNode's own, and    |
  * |     |          |                         | our NameNode has not stepped down.                  |
