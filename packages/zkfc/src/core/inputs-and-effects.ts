@@ -354,7 +354,7 @@ export type Effect =
   | (Question<'gracefulFence'> & {
       /** The `mzxid` of the breadcrumb that names the NameNode. */
       readonly breadcrumbZxid: number | undefined
-      /** Until this time, a closed port may belong to a NameNode that starts together with ours. */
+      /** Until this time, a NameNode that takes no calls may be starting together with ours. */
       readonly mayStartUntilMs: number
     })
   /** Queries the HA state of another NameNode. The result arrives as the input `called`. */

@@ -253,6 +253,10 @@ export class FenceIo {
         const said = await fetchState(ipc, this.#addressOf(node), limits)
         if (said.ok && NOT_ACTIVE.has(said.state)) return confirmed(said.state)
       }
+      // Hadoop 3.4.3 `NameNodeRpcServer.checkNNStartup`. The client itself repeats after an overload.
+      if (error instanceof RemoteException && error.className.endsWith('.RetriableException')) {
+        return { ok: false, text: describeError(error), isStarting: true }
+      }
       const code = error instanceof IpcError ? error.code : ''
       const isUnreachable = UNREACHABLE.has(code)
       const isWithdrawn = runtime.network

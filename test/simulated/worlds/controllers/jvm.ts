@@ -24,10 +24,14 @@ export function cpuMsOf(process) {
 }
 
 /** Answers as Hadoop's server does if its queue is full. */
-export function rejectAsTooBusy(link) {
+export const rejectAsTooBusy = link => reject(link, 'Server too busy - disconnecting')
+
+/** Answers as Hadoop's NameNode does between the opening of its port and the end of its start. */
+export const rejectAsStarting = link => reject(link, 'NameNode still not started')
+
+function reject(link, message) {
   const call = { callId: 0, clientId: new Uint8Array(0), retryCount: 0 }
   const className = 'org.apache.hadoop.ipc.RetriableException'
-  const message = 'Server too busy - disconnecting'
   link.send(encodeError(call, STATUS_FATAL, { className, message, detail: 4 }))
   link.close()
 }

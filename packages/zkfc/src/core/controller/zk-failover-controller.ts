@@ -129,7 +129,11 @@ export class ZkFailoverController implements Core<Input, Effect> {
       breadcrumb,
       refusals,
     }
-    const election = new Election(settings, { ...base, markGuard: this.#markGuard })
+    const election = new Election(settings, {
+      ...base,
+      markGuard: this.#markGuard,
+      otherNameNodes: refusals,
+    })
     const candidacy = new Candidacy(settings, { ...base, election })
     this.election = election
     this.#candidacy = candidacy

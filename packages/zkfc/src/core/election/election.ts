@@ -16,6 +16,7 @@ import type { SharedBreadcrumb } from './breadcrumb-readers.ts'
 import { BreadcrumbRemoval } from './breadcrumb-removal.ts'
 import type { InactivityProof } from './breadcrumb-removal.ts'
 import { describeForeign, RECLAIM_ZNODE, SEPARATE_CLUSTERS } from './election-owner.ts'
+import type { OtherNameNodes } from './old-active-fencing.ts'
 import type { Pauses } from './pauses.ts'
 import { RetryBackoff } from '../session/retry-backoff.ts'
 import type { FailedAttempt, Failure } from '../session/retry-backoff.ts'
@@ -104,6 +105,7 @@ interface Parts {
   readonly process: ActiveProcess
   readonly pauses: Pauses
   readonly markGuard: MarkCheck
+  readonly otherNameNodes: OtherNameNodes
 }
 
 export class Election {

@@ -8,7 +8,7 @@ import type { Failure } from '../session/retry-backoff.ts'
 import type { ZkSession } from '../session/zk-session.ts'
 
 /**
- * When a cluster starts, the breadcrumb may name a NameNode that has not opened its port yet. Hadoop's
+ * When a cluster starts, the breadcrumb may name a NameNode that takes no calls yet. Hadoop's
  * controller needs some seconds longer to join the election, and tries that port twice, so it spares
  * a NameNode that is only a little late. Ours keeps asking for this long after it has joined.
  */
@@ -18,10 +18,16 @@ type FenceVerdict =
   | { readonly kind: 'fenced' }
   | { readonly kind: 'failed'; readonly reason: Failure }
 
+export interface OtherNameNodes {
+  /** True if this NameNode has answered since ours was started, so it is not late with its start. */
+  hasAnswered(id: string): boolean
+}
+
 interface FencingFacts {
   readonly breadcrumbZxid: number | undefined
   readonly isOursWriting: boolean
   readonly session: Pick<ZkSession, 'joinedMs' | 'timeoutMs'>
+  readonly otherNameNodes: OtherNameNodes
 }
 
 interface FencingState {
@@ -60,7 +66,7 @@ export class OldActiveFencing {
 
   /** Asks the next target to step down, or runs the fencing methods against it. */
   run(how: 'gracefulFence' | 'fence', facts: FencingFacts): void {
-    const { breadcrumbZxid, isOursWriting, session } = facts
+    const { breadcrumbZxid, isOursWriting, session, otherNameNodes } = facts
     const s = this.state
     const [node] = s.targets
     assert(node !== undefined, 'only a NameNode that the breadcrumb names may be fenced')
@@ -73,10 +79,9 @@ export class OldActiveFencing {
     if (!s.isGraceful) return this.#context.emit({ kind: 'runFencing', id, node, isOursWriting })
     const limitMs = this.#settings.gracefulFenceTimeoutMs
     // The lock is not checked between these requests, so they end long before it can expire.
-    const mayStartUntilMs = Math.min(
-      session.joinedMs + LATE_START_MS,
-      s.sinceMs + session.timeoutMs / 2,
-    )
+    const mayStartUntilMs = otherNameNodes.hasAnswered(node.namenodeId)
+      ? -Infinity
+      : Math.min(session.joinedMs + LATE_START_MS, s.sinceMs + session.timeoutMs / 2)
     this.#context.event({ kind: 'gracefulFenceStarted', target })
     this.#context.emit({
       kind: 'gracefulFence',

@@ -32,7 +32,11 @@ type ProbeAges = Pick<LeaseAges, 'probeAgesMs'>
 /** The requests that the sequence can send, each with the type of its answer. */
 export interface Answers {
   /** Asks the old NameNode to become a standby. */
-  readonly stepDown: FencingResult & { readonly isUnreachable?: boolean }
+  readonly stepDown: FencingResult & {
+    readonly isUnreachable?: boolean
+    /** True if it has opened its port, and rejects every call until its start is complete. */
+    readonly isStarting?: boolean
+  }
   readonly oldState: CallOutcome
   readonly oldHost: OldHost
   /** The answer is a result if this controller must not fence. */

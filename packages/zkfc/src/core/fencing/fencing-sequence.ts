@@ -6,7 +6,13 @@ import { SILENCE_CHECK_MS } from '../lease/lease-as-fence.ts'
 import { CALLED_OFF, HOST_IS_SILENT, LEASE_WAS_FIRST } from './fence-results.ts'
 import type { FencingStep, MethodTraits, MethodVerdict } from './fence-results.ts'
 import { FencingContext, POLL_MS } from './fencing-context.ts'
-import type { Answered, FencingEffect, FencingInput, FencingResult } from './fencing-messages.ts'
+import type {
+  Answered,
+  Answers,
+  FencingEffect,
+  FencingInput,
+  FencingResult,
+} from './fencing-messages.ts'
 import { FencingRecord } from './fencing-record.ts'
 import { LeaseWait, NEW_EPOCH } from './lease-wait.ts'
 import type { LeaseProgress, MethodsProgress } from './lease-wait.ts'
@@ -284,10 +290,10 @@ export class FencingSequence implements Core<FencingInput, FencingEffect> {
   }
 
   /** Each further attempt of a takeover has a new session too, but is not the start of a cluster. */
-  #mayBeStarting({ unreached }: FencingResult): boolean {
+  #mayBeStarting({ unreached, isStarting = false }: Answers['stepDown']): boolean {
     const { takeover, stepDown } = this.state
     const isEarly = this.context.now < stepDown.mayStartUntilMs
-    return unreached === 'portClosed' && takeover === undefined && isEarly
+    return (unreached === 'portClosed' || isStarting) && takeover === undefined && isEarly
   }
 
   #onStepDownFailed({

@@ -84,6 +84,11 @@ export class RefusalWatch {
     return isAwaited ? `the controller of ${this.#id} is still checking it` : this.refusal?.text
   }
 
+  /** True if this NameNode has answered since ours was started. */
+  hasAnswered(id: string): boolean {
+    return this.#known.members.get(id)?.namespace !== undefined
+  }
+
   /**
    * An active NameNode has the namespace of the shared edits. All others must differ from ours,
    * because the address of a single one may have passed to another cluster.
