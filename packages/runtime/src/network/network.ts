@@ -88,6 +88,8 @@ export interface ListenOptions extends SocketOptions {
    * number to `net.core.somaxconn`. A client beyond it tries again after 1, 3 and 7 s.
    */
   readonly backlog?: number | undefined
+  /** If true, connections that arrive together are passed on together, a few turns later. */
+  readonly acceptsInBatches?: boolean
 }
 
 export interface ConnectOptions extends SocketOptions {

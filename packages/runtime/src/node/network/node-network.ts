@@ -20,6 +20,7 @@ import type {
 } from '../../network/network.ts'
 import { RepeatedWarnings } from '../../logging/repeated-warnings.ts'
 import type { TlsSource } from '../../security/tls.ts'
+import { AcceptBatches } from './accept-batches.ts'
 import { connectWithEitherVersion } from './ip-versions.ts'
 import { listenAt } from './listen-at.ts'
 import { nodeClock } from '../node-clock.ts'
@@ -75,12 +76,14 @@ export class NodeNetwork implements Network {
       const remote = { host: plainAddress(socket.remoteAddress), port: socket.remotePort ?? 0 }
       onConnection(new NodeConnection(socket, remote))
     }
+    const accept = this.#acceptor(address, onAccepted)
+    const batches = new AcceptBatches(nodeClock, accept)
     const { port, close } = await listenAt(address, {
       logger: this.#logger,
       resolve: host => this.resolve(host),
       sockets: { ...socketSettings(options), pauseOnConnect: true },
       backlog: options.backlog,
-      onConnection: this.#acceptor(address, onAccepted),
+      onConnection: options.acceptsInBatches === true ? socket => batches.add(socket) : accept,
     })
     return {
       address: { host: address.host, port },
@@ -88,6 +91,7 @@ export class NodeNetwork implements Network {
       // callback, which would also wait until all accepted connections have closed.
       close: () => {
         close()
+        batches.flush()
         return new Promise(resolve => setImmediate(resolve))
       },
     }

@@ -132,7 +132,11 @@ export class ServerCnxnFactory {
   ): Promise<readonly [Listener, ...Listener[]]> {
     const onConnection = (link: Connection): void => this.#onConnection(link, isSecure)
     const { clientTcpKeepAlive: keepAlive, clientPortListenBacklog: backlog } = this.#options.config
-    const socket = { keepAlive, backlog: backlog > 0 ? backlog : DEFAULT_BACKLOG }
+    const socket = {
+      keepAlive,
+      backlog: backlog > 0 ? backlog : DEFAULT_BACKLOG,
+      acceptsInBatches: true,
+    }
     const listen = (at: Address): Promise<Listener> =>
       listenAtName(this.#options, at, () => network.listen(at, onConnection, socket))
     const first = await listen(address)
