@@ -121,8 +121,8 @@ function srvr(status: ServerStatus): string {
   return NOT_SERVING + (status.isBlank ? 'Data: none\n' : '') + snapshot + faults
 }
 
-/** The handler of each four-letter word. */
-const words: Readonly<Record<FourLetterWord, Word>> = {
+/** The handler of each four-letter word that needs the server's state. */
+const words: Readonly<Record<Exclude<FourLetterWord, 'ruok'>, Word>> = {
   conf: serving(({ status }) => conf(status)),
   cons: serving(({ cnxns }) => `${cnxns.map(cnxn => `${cnxnText(cnxn)}\n`).join('')}\n`),
   crst: serving(({ cnxns }) => {
@@ -142,7 +142,6 @@ const words: Readonly<Record<FourLetterWord, Word>> = {
   hash: serving(({ tree }) => hashText(tree)),
   isro: serving(({ status }) => (status.serverState === 'read-only' ? 'ro' : 'rw'), 'null'),
   mntr: serving(({ status }) => mntr(status)),
-  ruok: always(() => 'imok'),
   srst: serving(({ status }) => {
     status.metrics.reset()
     return 'Server stats reset.\n'
@@ -175,6 +174,8 @@ export function answerFourLetterWord(
   if (!isWhitelisted(word, whitelist)) {
     return `${word} is not executed because it is not in the whitelist.\n`
   }
+  // Monitors send this word most often. Collecting the state would visit every connection.
+  if (word === 'ruok') return 'imok'
   const row = words[word]
   const current = source()
   const refusal = current.status.isServing ? undefined : row.notServing
