@@ -2,9 +2,10 @@
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises'
 import type { ConnectionOptions } from 'node:tls'
 import type { Address } from '@baton/runtime'
+import { execaNode } from 'execa'
 import type { Teardown } from '../../support/child.ts'
-import { BurstClient, openClients, repeated } from '../../support/load/burst.ts'
-import { getDataFrame, setDataFrame } from '../../support/load/frames.ts'
+import { BurstClient, openClients, repeated, SESSION_TIMEOUT_MS } from '../../support/load/burst.ts'
+import { connectFrame, getDataFrame, setDataFrame } from '../../support/load/frames.ts'
 import type { Credentials } from '../../support/load/frames.ts'
 import { SESSION_GONE } from '../../support/load/raw-connection.ts'
 import { inLoops } from './timing.ts'
@@ -14,7 +15,7 @@ export const SMALL = { path: '/small', value: Buffer.alloc(100, 'v') }
 export const SMALL_READ = getDataFrame(SMALL.path)
 export const SMALL_WRITE = setDataFrame(SMALL.path, SMALL.value)
 
-const BUSY = { clientCount: 60, readCount: 200 }
+const BUSY = { clientCount: 60, readCount: 200, replyBytes: 192 }
 /** The load generator opens this many connections in a turn, so that its other clients go on. */
 const CONNECTS_IN_A_TURN = 50
 const RETRY_MS = 100
@@ -70,21 +71,26 @@ export async function bystander(server: Address, request: Buffer, teardown, tls?
  * Keeps servers busy with clients that pipeline reads. Returns a function that counts the answered
  * reads. The teardown fails if one of these clients has lost its connection.
  */
-export async function keepBusy(servers: readonly Address[], teardown, tls?): Promise<() => number> {
-  const count = BUSY.clientCount / servers.length
-  const clients = await Promise.all(servers.map(server => connect(server, count, teardown, tls)))
-  const reads = repeated(SMALL_READ, BUSY.readCount)
-  const state = { isOver: false }
-  const ended = Promise.allSettled(
-    clients.flat().map(async client => {
-      while (!state.isOver) await client.ask(reads)
-    }),
-  )
-  teardown.add(async () => {
-    state.isOver = true
-    for (const { status, reason } of await ended) if (status === 'rejected') throw reason
+export async function keepBusy(servers: readonly Address[], teardown: Teardown, tls?) {
+  const child = execaNode(new URL('busy-clients.mjs', import.meta.url), { nodeOptions: [] })
+  // The teardown reports a failure.
+  child.catch(() => {})
+  teardown.add(() => {
+    if (child.connected) child.disconnect()
+    return child
   })
-  return () => clients.flat().reduce((sum, client) => sum + client.answeredCount, 0)
+  const ask = async (message): Promise<number> =>
+    (await Promise.all([child.getOneMessage(), child.sendMessage(message)]))[0]
+  const { clientCount, readCount, replyBytes } = BUSY
+  await ask({
+    servers: Array.from({ length: clientCount }, (_, at) => servers[at % servers.length]),
+    tls,
+    connectRequest: connectFrame({ sessionTimeoutMs: SESSION_TIMEOUT_MS }),
+    batch: Buffer.concat(repeated(SMALL_READ, readCount)),
+    readCount,
+    replyBytes,
+  })
+  return () => ask('count')
 }
 
 interface Return {

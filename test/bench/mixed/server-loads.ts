@@ -77,13 +77,14 @@ const flood: ServerLoad = {
     const [server] = rig.ensemble.clients
     const ask = await bystander(server, SMALL_READ, teardown)
     const countReads = await keepBusy([server], teardown)
+    const countBefore = await countReads()
     const { tookMs, waitMs } = await timeBeside(ask, () =>
       inLoops({ count: size, width: 100 }, async () => {
         const answer = await fourLetterWord(server, 'ruok', PATIENCE_MS)
         if (answer !== 'imok') throw new Error(`the answer to ruok is "${answer}"`)
       }),
     )
-    return { tookMs, waitMs, busyMs: (10_000 * tookMs) / countReads() }
+    return { tookMs, waitMs, busyMs: (10_000 * tookMs) / ((await countReads()) - countBefore) }
   },
 }
 
@@ -223,7 +224,7 @@ const tls: ServerLoad = {
     const [server] = rig.secureClients
     const options = { ...CLIENT_TLS, secureContext: createSecureContext(CLIENT_TLS) }
     const ask = await bystander(server, SMALL_READ, teardown, options)
-    await keepBusy([server], teardown, options)
+    await keepBusy([server], teardown, CLIENT_TLS)
     return timeBeside(ask, () =>
       inLoops({ count: size, width: 50 }, () => connect(server, 1, teardown, options)),
     )
