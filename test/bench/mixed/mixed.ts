@@ -12,6 +12,7 @@ import { untilQuiet } from './timing.ts'
 const LOADS: readonly MixedLoad<unknown>[] = [...SERVER_LOADS, ...ENSEMBLE_LOADS, ...JOURNAL_LOADS]
 const FACTORS = [1, 10]
 const RUN_MS_MAX = 90_000
+const REST_MS_MAX = 2000
 
 export const MIXED_FIGURES = LOADS.map(({ name }) => name)
 
@@ -95,7 +96,7 @@ async function runOnce(load: MixedLoad<unknown>, rig: unknown, size: number): Pr
     await teardown.run()
   }
   // What the daemons have to clean up must not reach into the other side's turn.
-  await untilQuiet(() => load.stage.cpuMs(rig))
+  await untilQuiet(() => load.stage.cpuMs(rig), REST_MS_MAX)
   return sample
 }
 

@@ -31,9 +31,11 @@ export async function time(work: () => Promise<unknown>): Promise<number> {
   return performance.now() - beganMs
 }
 
-/** Waits until daemons have almost stopped using the processor. */
-export async function untilQuiet(cpuMs: () => number): Promise<void> {
+/** Waits until daemons have almost stopped using the processor, but at most for `withinMs`. */
+export async function untilQuiet(cpuMs: () => number, withinMs = Infinity): Promise<void> {
+  const endMs = performance.now() + withinMs
   for (let beforeMs = -Infinity; Math.round(cpuMs() - beforeMs) > CLOCK_TICK_MS;) {
+    if (performance.now() > endMs) return
     beforeMs = cpuMs()
     await sleep(QUIET_MS)
   }
