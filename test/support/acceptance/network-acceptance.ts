@@ -95,7 +95,8 @@ function dataAcceptance(make: MakeWorld): void {
       await elapse(runtime, 20)
       expect(atClient.drainCount).toBeGreaterThan(0)
       expect(client.queuedBytes).toBe(0)
-      expect(client.writtenBytes).toBe(sentCount * chunk.length)
+      // TLS adds its handshake and the headers of its records.
+      expect(client.writtenBytes).toBeGreaterThanOrEqual(sentCount * chunk.length)
       client.close()
       await listener.close()
     }))
