@@ -3,6 +3,7 @@ import timers from 'node:timers/promises'
 import { NameserviceWatch } from '@baton/diagnosis/status'
 import { ControlClient } from '@baton/zkfc'
 import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest'
+import { SwitchoverQueries } from '../../../diagnosis/src/collector/name-nodes/switchover-queries.ts'
 import { Gauge } from '../../../drill/src/node/gauge.ts'
 import { DrillLock } from '../../../drill/src/only-drill.ts'
 import { WebHdfs } from '../../../drill/src/web-hdfs.ts'
@@ -38,7 +39,7 @@ function statusWith({ outcome = 'ready', standby = {} }) {
 function pretend(state) {
   const answer = (type, method, value) => vi.spyOn(type.prototype, method).mockResolvedValue(value)
   answer(NameserviceWatch, 'poll', statusWith(state))
-  answer(NameserviceWatch, 'askIsSaving', state.isSaving ?? false)
+  answer(SwitchoverQueries, 'askIsSaving', state.isSaving ?? false)
   answer(ControlClient, 'resume', { kind: 'answered' })
   answer(WebHdfs, 'probe', undefined)
   for (const method of ['makeDirectory', 'remove']) answer(WebHdfs, method, true)

@@ -12,11 +12,9 @@ import {
   type Preflight,
 } from '@baton/diagnosis/switchover'
 import type { NameserviceStatus } from '@baton/diagnosis/status'
-import { fetchCheckpoint, fetchKeys, fetchMsSinceLoad, fetchTxid } from '@baton/hadoop'
 import { durationText, sleep } from '@baton/runtime'
 import type { Tools } from '../shared/switchover/tools.ts'
 
-const ANSWER_MS = 2_000
 /** The rate of edits is measured for this time. */
 const RATE_MS = 1_000
 const SAMPLE_EVERY_MS = 250
@@ -63,10 +61,10 @@ export class CatchUp {
     if (objection !== undefined) return this.#decline(objection)
     const first = await this.#sample()
     if (first === undefined) return this.#decline('a web port does not report its last txid')
-    const web = watch.webOf(id)
+    const target = watch.queriesOf(id)
     const [keys, idleMs = 0] = await Promise.all([
-      fetchKeys(web),
-      fetchMsSinceLoad(web, ANSWER_MS),
+      target.askKeys(),
+      target.askMsSinceLoad(),
       sleep(runtime.clock, RATE_MS),
     ])
     // A site may close /conf to the caller. This host's files are then the best source.
@@ -86,9 +84,8 @@ export class CatchUp {
     { expectedWaitMs }: CatchUpPlan,
     valueOf: (key: string) => string | undefined,
   ): Promise<boolean> {
-    const { watch, runtime } = this.#tools
     const limits = readCheckpointLimits(valueOf)
-    const last = await fetchCheckpoint(watch.webOf(this.#ids.to), limits.periodMs, runtime.clock)
+    const last = await this.#tools.watch.queriesOf(this.#ids.to).askCheckpoint(limits.periodMs)
     if (last === undefined) return false
     return last.txnCount >= limits.txnCount || last.ageMs + expectedWaitMs >= limits.periodMs
   }
@@ -158,7 +155,7 @@ export class CatchUp {
   async #sample(): Promise<Sample | undefined> {
     const { watch, runtime } = this.#tools
     const [writtenTxid, loadedTxid] = await Promise.all(
-      [this.#ids.from, this.#ids.to].map(id => fetchTxid(watch.webOf(id), ANSWER_MS)),
+      [this.#ids.from, this.#ids.to].map(id => watch.queriesOf(id).askTxid()),
     )
     if (writtenTxid === undefined || loadedTxid === undefined) return undefined
     return { atMs: runtime.clock.now(), writtenTxid, loadedTxid }

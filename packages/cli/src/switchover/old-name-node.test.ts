@@ -17,7 +17,7 @@ test.each([
   async (_, [first, ...later], startedAtMs, sign) => {
     const watch = {
       poll: async () => statusWith(later.shift() ?? null),
-      askStartTime: async () => startedAtMs,
+      queriesOf: () => ({ askStartTime: async () => startedAtMs }),
     }
     expect(
       await observeOldNameNode(watch, { id: 'nn1', startedAtMs: 7 }, { status: statusWith(first) }),

@@ -23,7 +23,7 @@ export interface StepDownSigns {
 
 /** Asks the old NameNode, because Hadoop's controllers do not report whom they have fenced. */
 export async function observeOldNameNode(
-  watch: Pick<Tools['watch'], 'poll' | 'askStartTime'>,
+  watch: Pick<Tools['watch'], 'poll' | 'queriesOf'>,
   { id, startedAtMs, needsFencing }: OldNameNode,
   { status: first, error }: MoveResult,
 ): Promise<StepDownSigns> {
@@ -38,7 +38,7 @@ export async function observeOldNameNode(
     const isSign = node.refusesConnections || (needsFencing && error === undefined)
     return isSign ? { signOfFencing: silence } : { silence }
   }
-  const nowStartedAtMs = startedAtMs && (await watch.askStartTime(id))
+  const nowStartedAtMs = startedAtMs && (await watch.queriesOf(id).askStartTime())
   const isRestarted = nowStartedAtMs && nowStartedAtMs !== startedAtMs
   return isRestarted ? { signOfFencing: 'it has been restarted' } : {}
 }

@@ -264,7 +264,8 @@ class Switchover {
   /** Performs the switchover. Returns undefined if it was interrupted. */
   async #act({ from, to, needsFencing, endsPause }: SwitchoverPlan): Promise<Outcome | undefined> {
     const { io, runtime, conf, nameservice, client, watch } = this.#tools
-    const old = { id: from.id, startedAtMs: await watch.askStartTime(from.id), needsFencing }
+    const startedAtMs = await watch.queriesOf(from.id).askStartTime()
+    const old = { id: from.id, startedAtMs, needsFencing }
     const interrupt = new AbortController()
     const cancel = io.onSignal(INTERRUPTS, () => {
       interrupt.abort()

@@ -20,7 +20,6 @@ import {
   type InitiatorCredential,
   type LogIn,
   type WebAccess,
-  type WebEndpoint,
 } from '@baton/hadoop'
 import type { BuiltCommand } from '@baton/hadoop/cluster-commands'
 import { resolveJournalNodes, peersOf, type JournalPeers } from '@baton/journal'
@@ -41,14 +40,11 @@ import { withoutSharedNames } from './servers/shared-names.ts'
 import { askController } from './name-nodes/ask-controller.ts'
 import { askJournalNodes, type PendingWriter } from './journal-nodes/ask-journal-nodes.ts'
 import {
-  askIsSaving,
   askCheckpoint,
   askMissingBlockCount,
   askNameNode,
   askPendingReportCount,
-  askStartTime,
   askState,
-  awaitAnswer,
   askDataNodes,
   askIsManual,
   askStorage,
@@ -73,6 +69,7 @@ import { isSuperuserAt, RemoteStalls } from './name-nodes/remote-stalls.ts'
 import type { ServerSessions } from './servers/server-sessions.ts'
 import { groupByHost, withoutRepeatedAnswers } from './hosts/shared-hosts.ts'
 import { addDifferences } from './name-nodes/standby-comparison.ts'
+import { SwitchoverQueries } from './name-nodes/switchover-queries.ts'
 import { AnswerCache } from './answer-cache.ts'
 import { readOwnId } from '../core/check/identity-rules.ts'
 import { runsJava } from '../core/status/advice/commands.ts'
@@ -374,36 +371,16 @@ export class NameserviceWatch {
     return answer.kind === 'answered' ? answer.value : undefined
   }
 
-  /** Returns whether an active NameNode is saving its namespace, or undefined if unknown. */
-  async askIsSaving(namenodeId: string): Promise<boolean | undefined> {
+  queriesOf(namenodeId: string): SwitchoverQueries {
     const target = this.#targetOf(namenodeId)
-    return target && askIsSaving(this.#tools, target)
-  }
-
-  /** Returns when a NameNode's process has started, or undefined if its web port does not tell. */
-  async askStartTime(namenodeId: string): Promise<number | undefined> {
-    const target = this.#targetOf(namenodeId)
-    return target && askStartTime(this.#tools, target)
-  }
-
-  /** Returns a NameNode's web port, with the caller's login. */
-  webOf(namenodeId: string): WebEndpoint {
-    const target = this.#targetOf(namenodeId)
-    assert(target !== undefined, 'only a configured NameNode has a web port')
-    return { access: this.#tools.web, url: target.web }
+    assert(target !== undefined, 'only a configured NameNode takes part in a switchover')
+    return new SwitchoverQueries(this.#tools, target, this.#healthTimeoutMs)
   }
 
   /** Ends the sampling that a poll with `stalls` has begun. Another such poll begins it anew. */
   stopSampling(): void {
     for (const stalls of this.#stalls.values()) stalls.close()
     this.#stalls.clear()
-  }
-
-  /** Waits for a call to a busy NameNode. Returns whether it was answered within the health timeout. */
-  async awaitAnswer(namenodeId: string): Promise<boolean> {
-    const target = this.#targetOf(namenodeId)
-    assert(target !== undefined, 'only a configured NameNode can be busy')
-    return awaitAnswer(this.#tools, target, this.#healthTimeoutMs)
   }
 
   #targetOf(namenodeId: string): HaServiceTarget | undefined {

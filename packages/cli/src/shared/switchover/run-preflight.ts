@@ -1,4 +1,4 @@
-import { completeFields, proveQueueEmpty, QUEUE_PROOF_MS } from '@baton/hadoop'
+import { completeFields, QUEUE_PROOF_MS } from '@baton/hadoop'
 import { sleep } from '@baton/runtime'
 import type { NameNodeStatus, NameserviceStatus } from '@baton/diagnosis/status'
 import type { ControllerEvent } from '@baton/zkfc'
@@ -58,7 +58,7 @@ export async function runPreflight(
   tools.io.stderr(
     `${plan.from.id} is in safe mode, so the checks wait up to ${QUEUE_PROOF_MS / 1000} s for ${plan.to.id} to update its metrics\n`,
   )
-  const isQueueEmpty = await proveQueueEmpty(tools.watch.webOf(plan.to.id), QUEUE_PROOF_MS)
+  const isQueueEmpty = await tools.watch.queriesOf(plan.to.id).proveQueueEmpty(QUEUE_PROOF_MS)
   return checkRepeatedly(tools, plan.to.id, { ...overrides, isQueueEmpty })
 }
 
@@ -76,7 +76,7 @@ async function checkRepeatedly(
     ])
     const pauses = status.nameNodes.flatMap(({ controller }) => controller?.report?.pauses ?? [])
     const first = preflight(status, to, pauses, overrides)
-    const isSaving = 'obstacle' in first ? undefined : await tools.watch.askIsSaving(first.from.id)
+    const isSaving = 'obstacle' in first ? undefined : await tools.watch.queriesOf(first.from.id).askIsSaving()
     const stepDown = { isSaving, allowsFencing: overrides.allowFencing === true }
     const found =
       'obstacle' in first
@@ -155,7 +155,7 @@ async function awaitAnswers(
 ): Promise<readonly string[]> {
   const asked = busy.map(async ({ id }) => {
     io.stderr(`Waiting: ${id} is busy\n`, ASIDE)
-    return (await watch.awaitAnswer(id)) ? [id] : []
+    return (await watch.queriesOf(id).awaitAnswer()) ? [id] : []
   })
   return (await Promise.all(asked)).flat()
 }

@@ -123,14 +123,6 @@ export function askPendingReportCount(
   return cache.orLast(`pending reports at ${url}`, asked, count => count === undefined)
 }
 
-export function askStartTime(
-  { web }: NameNodeTools,
-  { web: url }: HaServiceTarget,
-): Promise<number | undefined> {
-  const started = nameNodeAttribute('NameNodeInfo', 'NNStartedTimeInMillis')
-  return fetchNumber({ access: web, url }, started)
-}
-
 export function askMissingBlockCount(
   { web, cache }: NameNodeTools,
   { web: url }: HaServiceTarget,
@@ -182,20 +174,6 @@ export function askState(
   return toAnswer(askServiceStatus({ ipc, clock }, ports, ANSWER_WITHIN_MS))
 }
 
-/** Waits until a busy NameNode answers a call and releases its lock. Returns false after `limitMs`. */
-export async function awaitAnswer(
-  { client, clock, web: access }: NameNodeTools,
-  { address, web: url }: HaServiceTarget,
-  limitMs: number,
-): Promise<boolean> {
-  const deadlineMs = clock.now() + limitMs
-  const limits = { ...CALL_LIMITS, rpcTimeoutMs: limitMs }
-  const asked = client.call(address, HAServiceProtocol.getServiceStatus, {}, limits)
-  if ((await toAnswer(asked)).kind !== 'answered') return false
-  while (await isLockHeld({ access, url })) if (clock.now() > deadlineMs) return false
-  return true
-}
-
 async function askHealth({ client }: NameNodeTools, target: HaServiceTarget): Promise<string> {
   try {
     await client.call(target.healthAddress, HAServiceProtocol.monitorHealth, {}, CALL_LIMITS)
@@ -212,21 +190,6 @@ async function askLastTxid(tools: NameNodeTools, target: HaServiceTarget): Promi
   const txid = parseTxid(await askInfo(tools, target, 'JournalTransactionInfo'))
   if (txid === undefined) throw new NotInAnswer('it does not report its last txid')
   return txid
-}
-
-/**
- * Returns whether an active NameNode is saving its namespace, or undefined if the query fails.
- * During a save, the edit log has no open segment (Hadoop 3.5 `FSImage.saveNamespace`).
- */
-export async function askIsSaving(
-  tools: NameNodeTools,
-  target: HaServiceTarget,
-): Promise<boolean | undefined> {
-  const answer = await toAnswer(askInfo(tools, target, 'NameJournalStatus'))
-  if (answer.kind !== 'answered') return undefined
-  const streams = [...answer.value.matchAll(/"stream":"([^"]*)/g)].map(([, stream]) => stream)
-  const working = streams.filter(stream => stream !== 'Failed')
-  return working.length > 0 && working.every(stream => stream === 'not currently writing')
 }
 
 async function askInfo(
