@@ -78,12 +78,15 @@ import { listClaimants } from '../core/status/evidence/identity.ts'
 import { ADVICE_WITHOUT_HA } from '../core/status/rules/conversion.ts'
 import { buildStatus, type NameserviceStatus } from '../core/status/verdict/status.ts'
 import {
+  allServers,
   causeOf,
   collectProofs,
   hostOf,
+  isActive,
   isBusy,
   isLate,
   isRefused,
+  isStandby,
   reportOf,
   unlessStuck,
   valueOf,
@@ -433,7 +436,7 @@ export class NameserviceWatch {
   async #withLists(facts: NameserviceFacts, writer: PendingWriter): Promise<NameserviceFacts> {
     const { nameNodes, coordinationServers, furtherServers = [], journalNodes = [] } = facts
     const journalnode = journalNodes.map(({ address }) => address)
-    const server = [...coordinationServers, ...furtherServers].map(({ address }) => address)
+    const server = allServers(facts).map(({ address }) => address)
     const configured = this.#coordination?.servers.map(formatAddress) ?? []
     const { runtime, localAddresses } = this.#options
     const told = await askPartyLists({ ...this.#pollTools, runtime, localAddresses }, nameNodes, {
@@ -498,7 +501,7 @@ export class NameserviceWatch {
           this.#findHadoopFencer(found, node),
         )
         const { cache } = this.#tools
-        const isCounted = mustCount && valueOf(node.status)?.state === 'standby'
+        const isCounted = mustCount && isStandby(node)
         const isWitness =
           isActive(node) &&
           valueOf(node.safeMode) === '' &&
@@ -554,7 +557,7 @@ export class NameserviceWatch {
       report?.namenodeId === id ? report : undefined,
       this.#healthTimeoutMs,
     )
-    const mayTakeOver = !isLate(status) && valueOf(status)?.state !== 'active'
+    const mayTakeOver = !isLate(status) && !isActive({ status })
     const takeover =
       mayTakeOver && report
         ? await cache.orLast(`takeover by ${id}`, this.#askTakeover(target))
@@ -668,10 +671,6 @@ async function fetchTickets(
   const otherPrincipals = (await coordination?.findPrincipals?.()) ?? []
   const limitMs = Math.max(0, ticketsUntilMs - runtime.clock.now())
   await fetchUserTickets({ conf, runtime, peers, webUrls, otherPrincipals, credential }, limitMs)
-}
-
-function isActive({ status }: AskedNameNode): boolean {
-  return status.kind === 'answered' && status.value.state === 'active'
 }
 
 /**

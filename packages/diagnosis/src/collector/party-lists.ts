@@ -3,7 +3,7 @@ import { fetchKeys, JOURNAL_STATUS, parseJournalNodes, type WebEndpoint } from '
 import { parseQuorumUri } from '@baton/journal'
 import { formatAddress, isLoopback } from '@baton/runtime'
 import type { MemberList, Places, QuorumPart } from '../core/facts/member-list.ts'
-import { hostOf, portOf, reportOf, valueOf } from '../core/facts/answers.ts'
+import { hostOf, isActive, portOf, reportOf, valueOf } from '../core/facts/answers.ts'
 import type { Answer, NameNodeFacts } from '../core/facts/facts.ts'
 import { toAnswer } from './answer-of.ts'
 import { askBean } from './ask-bean.ts'
@@ -171,9 +171,7 @@ function speller(
         ? address
         : (spellings.find(one => isSame(one, address)) ?? address),
     )
-  const writer = all.find(
-    ({ party, node }) => party === 'namenode' && valueOf(node.status)?.state === 'active',
-  )
+  const writer = all.find(({ party, node }) => party === 'namenode' && isActive(node))
   const written = writer ? unify(writer) : []
   // If all parties have other names for all JournalNodes, they use another network.
   const isTranslated =

@@ -76,7 +76,8 @@ async function checkRepeatedly(
     ])
     const pauses = status.nameNodes.flatMap(({ controller }) => controller?.report?.pauses ?? [])
     const first = preflight(status, to, pauses, overrides)
-    const isSaving = 'obstacle' in first ? undefined : await tools.watch.queriesOf(first.from.id).askIsSaving()
+    const isSaving =
+      'obstacle' in first ? undefined : await tools.watch.queriesOf(first.from.id).askIsSaving()
     const stepDown = { isSaving, allowsFencing: overrides.allowFencing === true }
     const found =
       'obstacle' in first

@@ -1,5 +1,5 @@
 import { fetchLoadSpeed, NOTABLE_LOAD_TXNS } from '@baton/hadoop'
-import { isBusy, reportOf, valueOf } from '../../core/facts/answers.ts'
+import { isActive, isBusy, reportOf } from '../../core/facts/answers.ts'
 import { ANSWER_WITHIN_MS, type NameNodeFacts } from '../../core/facts/facts.ts'
 import { countMissingEdits } from '../../core/status/evidence/readiness.ts'
 import type { NameNodeTools } from './ask-name-node.ts'
@@ -16,7 +16,7 @@ export class LoadSpeeds {
 
   /** A new standby has loaded nothing yet. The speed of the previous one then stands in. */
   addTo(nodes: readonly NameNodeFacts[]): Promise<readonly NameNodeFacts[]> {
-    const active = nodes.find(({ status }) => valueOf(status)?.state === 'active')
+    const active = nodes.find(isActive)
     const completed = nodes.map(async node => {
       if (!active || (countMissingEdits(node, active) ?? 0) < NOTABLE_LOAD_TXNS) return node
       return { ...node, loadedTxnsPerSecond: (await this.#ask(node)) ?? (await this.#ask(active)) }

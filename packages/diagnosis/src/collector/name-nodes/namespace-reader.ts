@@ -3,7 +3,7 @@ import { ConfigurationError, fetchText, nameNodeAttribute, NamenodeProtocol } fr
 import { DiskError, readFile, type Disk } from '@baton/runtime'
 import type { HaServiceTarget } from '@baton/zkfc'
 import { listStorages } from '../../core/check/storage-rules.ts'
-import { isBusy, isRefused, valueOf } from '../../core/facts/answers.ts'
+import { isActive, isBusy, isRefused, valueOf } from '../../core/facts/answers.ts'
 import type { Namespace, NameNodeFacts } from '../../core/facts/facts.ts'
 import { isSameNamespace } from '../../core/status/evidence/identity.ts'
 import { CALL_LIMITS, toAnswer } from '../answer-of.ts'
@@ -98,6 +98,6 @@ export class NamespaceReader {
 /** True if one NameNode is active, and all that report a namespace report the same. */
 export function areBeyondDoubt(nodes: readonly Asked[]): boolean {
   const known = nodes.flatMap(({ namespace }) => namespace ?? [])
-  const isActive = nodes.some(({ status }) => valueOf(status)?.state === 'active')
-  return isActive && known.every(one => known.every(other => isSameNamespace(one, other)))
+  const agree = known.every(one => known.every(other => isSameNamespace(one, other)))
+  return agree && nodes.some(isActive)
 }

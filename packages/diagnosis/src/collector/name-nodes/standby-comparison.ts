@@ -24,7 +24,7 @@ import {
   type Pair,
 } from '../../core/comparison/differences.ts'
 import { findOverdueEdits } from '../../core/comparison/tailing.ts'
-import { isBusy, reportOf, valueOf, whyNot } from '../../core/facts/answers.ts'
+import { isActive, isBusy, isStandby, reportOf, valueOf, whyNot } from '../../core/facts/answers.ts'
 import { ANSWER_WITHIN_MS, type NameNodeFacts } from '../../core/facts/facts.ts'
 import type { NameNodeTools } from './ask-name-node.ts'
 
@@ -61,7 +61,7 @@ export async function addDifferences(
   tools: ComparisonTools,
   nodes: readonly NameNodeFacts[],
 ): Promise<readonly NameNodeFacts[]> {
-  const [active, second] = nodes.filter(({ status }) => valueOf(status)?.state === 'active')
+  const [active, second] = nodes.filter(isActive)
   const { cache } = tools
   // An answer is reused only while every poll sees both NameNodes in the same state.
   const used = new Set<string>()
@@ -73,7 +73,7 @@ export async function addDifferences(
   }
   let hasOnlyWithdrawnDataNodes = false
   const compared = nodes.map(async node => {
-    if (valueOf(node.status)?.state !== 'standby') return node
+    if (!isStandby(node)) return node
     const silent = [active, node].find(({ software }) => software?.implementation !== 'java')
     if (silent !== undefined) {
       const why = whyNot(silent.lastTxid) || 'its web port has not named its software in time'

@@ -88,6 +88,14 @@ export function causeOf(answer: Answer<unknown>) {
   return answer.kind === 'answered' ? undefined : answer.cause
 }
 
+export function isActive({ status }: Pick<NameNodeFacts, 'status'>): boolean {
+  return valueOf(status)?.state === 'active'
+}
+
+export function isStandby({ status }: Pick<NameNodeFacts, 'status'>): boolean {
+  return valueOf(status)?.state === 'standby'
+}
+
 /** Returns the HA state of a NameNode, from whichever port has told it. */
 export function stateOf({ status, webState }: NameNodeFacts): string | undefined {
   return valueOf(status)?.state ?? webState

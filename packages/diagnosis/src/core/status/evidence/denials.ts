@@ -1,5 +1,5 @@
 /** Collects what the daemons have refused to tell this caller. That is no fault of the daemons. */
-import { causeOf, reportOf, whyNot } from '../../facts/answers.ts'
+import { causeOf, isActive, reportOf, whyNot } from '../../facts/answers.ts'
 import type { Answer, NameNodeFacts, NameserviceFacts } from '../../facts/facts.ts'
 
 export interface Denial {
@@ -69,8 +69,7 @@ export function isVerdictDenied(facts: NameserviceFacts): boolean {
   return isDenied(facts, election) && !isVouchedFor
 }
 
-function holdsLock({ status, controller }: NameNodeFacts): boolean {
-  const report = reportOf(controller)
-  const isActive = status.kind === 'answered' && status.value.state === 'active'
-  return isActive && report?.role === 'active' && report.session.state === 'connected'
+function holdsLock(node: NameNodeFacts): boolean {
+  const report = reportOf(node.controller)
+  return isActive(node) && report?.role === 'active' && report.session.state === 'connected'
 }

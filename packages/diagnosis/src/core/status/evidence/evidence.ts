@@ -3,7 +3,15 @@
  * that listens at another address, and a firewall that rejects all look the same. A conclusion needs
  * a second witness: this host's table of sockets, the NameNode's own controller, or another port.
  */
-import { causeOf, hostOf, isRefused, ownReportOf, portOf, valueOf } from '../../facts/answers.ts'
+import {
+  causeOf,
+  hostOf,
+  isActive,
+  isRefused,
+  ownReportOf,
+  portOf,
+  valueOf,
+} from '../../facts/answers.ts'
 import type {
   Answer,
   Evidence,
@@ -113,9 +121,7 @@ export function findBlockedUploader(
   facts: NameserviceFacts,
   id: string,
 ): NameNodeFacts | undefined {
-  const active = facts.nameNodes.find(
-    one => one.id === id && valueOf(one.status)?.state === 'active',
-  )
+  const active = facts.nameNodes.find(one => one.id === id && isActive(one))
   if (active === undefined || causeOf(active.lastTxid) !== 'noWeb') return undefined
   return facts.nameNodes.find(
     ({ address, status, lastTxid }) =>

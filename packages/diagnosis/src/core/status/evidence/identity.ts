@@ -5,7 +5,7 @@
 import { isLoopbackOrAny } from '@baton/hadoop'
 import { majorityOf, preferredIp } from '@baton/runtime'
 import { about } from '../../subjects.ts'
-import { hostOf, valueOf } from '../../facts/answers.ts'
+import { hostOf, isActive, valueOf } from '../../facts/answers.ts'
 import { isServing } from '../../standing/server.ts'
 import { listListeningIps } from './evidence.ts'
 import type { HostFacts, Namespace, NameNodeFacts, NameserviceFacts } from '../../facts/facts.ts'
@@ -26,7 +26,7 @@ export function describeNamespace({ clusterId, namespaceId, file }: Namespace): 
 export function listClaimants<T extends Pick<NameNodeFacts, 'status' | 'namespace'>>(
   nameNodes: readonly T[],
 ): readonly T[] {
-  const active = nameNodes.filter(({ status }) => valueOf(status)?.state === 'active')
+  const active = nameNodes.filter(isActive)
   return (active.length > 0 ? active : nameNodes).filter(({ namespace }) => namespace)
 }
 

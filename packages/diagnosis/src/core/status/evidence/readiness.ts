@@ -15,8 +15,10 @@ import {
 import type { Obstacle, SafeModeRisk, ServingFacts, TakeoverVerdict } from '@baton/zkfc'
 import {
   hostOf,
+  isActive,
   isBusy,
   isLate,
+  isStandby,
   isUnresolved,
   reportOf,
   sessionTimeoutOf,
@@ -111,8 +113,8 @@ export function findRiskOfTakeover(
   node: NameNodeFacts,
   all: readonly NameNodeFacts[],
 ): SafeModeRisk | undefined {
-  const active = all.find(({ status }) => valueOf(status)?.state === 'active')
-  if (active === undefined || valueOf(node.status)?.state !== 'standby') return undefined
+  const active = all.find(isActive)
+  if (active === undefined || !isStandby(node)) return undefined
   return findSafeModeRisk(toServingFacts(active), toServingFacts(node))
 }
 
@@ -128,7 +130,7 @@ export interface DueHandover {
 export function findDueHandover(cluster: Cluster): DueHandover | undefined {
   const { nameNodes } = cluster
   const all = nameNodes.map(toServingFacts)
-  const from = nameNodes.find(({ status }) => valueOf(status)?.state === 'active')
+  const from = nameNodes.find(isActive)
   const to = nameNodes.find(
     node =>
       hearsDataNodes(toServingFacts(node)) &&

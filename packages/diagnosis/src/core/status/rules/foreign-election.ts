@@ -1,7 +1,7 @@
 /** Another cluster with the same nameservice uses the znodes of the election. */
 import { RECLAIM_ZNODE, SEPARATE_CLUSTERS } from '@baton/zkfc'
 import { about } from '../../subjects.ts'
-import { reportOf, valueOf } from '../../facts/answers.ts'
+import { isActive, reportOf } from '../../facts/answers.ts'
 import type { NameserviceFacts } from '../../facts/facts.ts'
 import { defineRule } from './rule.ts'
 
@@ -36,12 +36,10 @@ export function withoutForeignIds(facts: NameserviceFacts): NameserviceFacts {
   const { foreign, ...state } = election.value
   const reports = nameNodes.flatMap(({ controller }) => reportOf(controller) ?? [])
   const places = reports.flatMap(({ places }) => places)
-  const isActive = nameNodes.some(
-    ({ id, status }) => id === foreign.id && valueOf(status)?.state === 'active',
-  )
+  const isActiveHere = nameNodes.some(node => node.id === foreign.id && isActive(node))
   const isOurs =
     reports.every(({ task }) => task !== 'heldBack') &&
-    (isActive || places.some(({ address }) => address === foreign.address))
+    (isActiveHere || places.some(({ address }) => address === foreign.address))
   const value = isOurs ? state : { ...state, foreign, lock: undefined, breadcrumb: undefined }
   return { ...facts, election: { ...election, value } }
 }

@@ -7,7 +7,7 @@ import { findObstacles, listAssumptions, type Obstacle } from '../../spare-text/
 import { standingOfServers } from '../../standing/server.ts'
 import { standingOfNameNode } from '../../standing/name-node.ts'
 import { holds, tally } from '../../spare/tally.ts'
-import { allJournalNodes, allServers, valueOf } from '../../facts/answers.ts'
+import { allJournalNodes, allServers, isActive } from '../../facts/answers.ts'
 import { mayServe } from '../../standing/server.ts'
 import type { CoordinationServerFacts, NameNodeFacts, NameserviceFacts } from '../../facts/facts.ts'
 import { refusesNewWriter } from '../../standing/journal-node.ts'
@@ -97,7 +97,7 @@ export function lacksServerQuorum(
 function toCluster(facts: NameserviceFacts, isHere: IsHere): ClusterStanding {
   const { nameservice: name, lists = [] } = facts
   const nameNodes = facts.nameNodes.map(node => standingOfNameNode(node, { isHere: isHere(node) }))
-  const active = facts.nameNodes.find(({ status }) => valueOf(status)?.state === 'active')
+  const active = facts.nameNodes.find(isActive)
   const written = lists.find(
     list => list.party === 'namenode' && list.name === active?.id && !list.unknown,
   )

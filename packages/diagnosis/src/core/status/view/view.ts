@@ -2,7 +2,9 @@ import { canTakeHandover } from '@baton/zkfc'
 import type { Pause, AddressReport } from '@baton/zkfc'
 import {
   causeOf,
+  isActive,
   isLate,
+  isStandby,
   mayServeOthers,
   ownReportOf,
   reportOf,
@@ -76,15 +78,11 @@ export function buildView(answers: NameserviceFacts): View {
   const pauses = pausesIn(nameNodes, election)
   const isPaused = ({ id }: NameNodeFacts): boolean =>
     pauses.some(({ namenodeId = id }) => namenodeId === id)
-  const isIn = (state: string) => (node: NameNodeFacts) => valueOf(node.status)?.state === state
-  const active = nameNodes.filter(isIn('active'))
+  const active = nameNodes.filter(isActive)
   const cluster = { ...facts, nameNodes }
   const isNewWriterRefused = lacksMajority(journalNodes, refusesNewWriter)
   // The loss of the configured JournalNodes has a finding of its own.
-  const hindered = findHindered(
-    cluster,
-    isNewWriterRefused ? [] : nameNodes.filter(isIn('standby')),
-  )
+  const hindered = findHindered(cluster, isNewWriterRefused ? [] : nameNodes.filter(isStandby))
   const obstacleCount = (node: NameNodeFacts) =>
     (takeoverBy(node, cluster)?.obstacles.length ?? 0) + (findOverdue(node) ? 1 : 0)
   const takesHandover = (node: NameNodeFacts): boolean => {
@@ -117,7 +115,7 @@ export function buildView(answers: NameserviceFacts): View {
     hindered,
     wrongAddresses,
     lastActive: isOutdated(facts, election) ? undefined : facts.lastActive,
-    others: nameNodes.filter(node => !isIn('active')(node) && !isIn('observer')(node)),
+    others: nameNodes.filter(node => !isActive(node) && valueOf(node.status)?.state !== 'observer'),
     dueHandover: dueHandover && isUnfit(dueHandover.to) ? undefined : dueHandover,
     electionState: election,
     isJournalLost,
@@ -195,8 +193,8 @@ function withStateOfStall(node: NameNodeFacts, { nameNodes }: NameserviceFacts):
   const { silence, health } = ownReportOf(node) ?? {}
   if (silence?.isProven === true || silence?.heldLeftMs !== undefined)
     return { ...node, service: { ...node.service, stall: null } }
-  const isAnyActive = nameNodes.some(({ status }) => valueOf(status)?.state === 'active')
-  if (!isLate(node.status) || isAnyActive || health?.state === 'notResponding') return node
+  if (!isLate(node.status) || nameNodes.some(isActive) || health?.state === 'notResponding')
+    return node
   const value = { state: 'active', readyToBecomeActive: true, isBusy: true } as const
   return { ...node, status: { kind: 'answered', value } }
 }
