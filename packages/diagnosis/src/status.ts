@@ -1,4 +1,3 @@
-export { atMostEvery } from './collector/at-most-every.ts'
 export { readElectionConfig } from './collector/servers/election-config.ts'
 export { NameserviceWatch } from './collector/nameservice-watch.ts'
 export { completeAdvice } from './core/advice.ts'

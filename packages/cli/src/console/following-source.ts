@@ -1,5 +1,6 @@
+import { atMostEvery } from '@baton/console/node'
 import type { ConsoleHistory, ConsoleSource } from '@baton/console/web'
-import { atMostEvery, type NameserviceStatus } from '@baton/diagnosis/status'
+import type { NameserviceStatus } from '@baton/diagnosis/status'
 import { ConfigurationError, type Configuration } from '@baton/hadoop'
 import { batonCmd } from '@baton/hadoop/cluster-commands'
 import type { Clock } from '@baton/runtime'

@@ -1,4 +1,4 @@
-import { atMostEvery } from '@baton/diagnosis/status'
+import { atMostEvery } from '@baton/console/node'
 import type { Configuration } from '@baton/hadoop'
 import { within, type Clock } from '@baton/runtime'
 import {

@@ -1,12 +1,13 @@
 import { batonCmd } from '@baton/hadoop/cluster-commands'
 import type { SharedEventReader } from '@baton/notifications'
-import { atMostEvery, type NameserviceWatch } from '@baton/diagnosis/status'
+import type { NameserviceWatch } from '@baton/diagnosis/status'
 import { REDIS_URL } from '@baton/notifications/settings'
 import { isAutomaticFailoverEnabled, type Configuration } from '@baton/hadoop'
 import type { Runtime } from '@baton/runtime'
 import { mergeEvents, type ControllerEvent } from '@baton/zkfc'
 import { collectEvents, type Collected } from '@baton/diagnosis/history/collect-events'
 import { EventTail } from '../web/event-tail.ts'
+import { atMostEvery } from './at-most-every.ts'
 import {
   buildConsoleHistory,
   withCompleteCommands,
