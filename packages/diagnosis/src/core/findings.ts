@@ -1,6 +1,5 @@
 /** The rules and findings that `baton status`, `baton check` and `baton switchover` share. */
-import { hasSubjectsOf, haveSameSubjects, listSubjectsOf, named } from './subjects.ts'
-import type { Named } from './subjects.ts'
+import { hasSubjectsOf, haveSameSubjects, listSubjectsOf, named, type Named } from './subjects.ts'
 
 export { SWITCHOVER_RULES } from './rule-names.ts'
 export * from './subjects.ts'

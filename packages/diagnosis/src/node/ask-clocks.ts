@@ -10,9 +10,8 @@ import {
   type Configuration,
   type InitiatorCredential,
 } from '@baton/hadoop'
-import { formatAddress } from '@baton/runtime'
+import { formatAddress, type HttpAccess, type Runtime } from '@baton/runtime'
 import { askHttp, HttpError } from '@baton/runtime/http-client'
-import type { HttpAccess, Runtime } from '@baton/runtime'
 import { listQuorums } from '../core/check/site-rules.ts'
 import { nameNodesOf } from '../core/check/name-nodes.ts'
 import type { Running } from '../core/check/facts.ts'

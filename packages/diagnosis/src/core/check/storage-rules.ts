@@ -2,8 +2,7 @@
  * Finds keys that hide the existing data of a NameNode or a DataNode. The daemon would start with
  * an empty directory, and Hadoop's own error then suggests a format. Also finds data below /tmp.
  */
-import { effectiveKey, localPath, suffixed } from '@baton/hadoop'
-import type { Configuration, Identity } from '@baton/hadoop'
+import { effectiveKey, localPath, suffixed, type Configuration, type Identity } from '@baton/hadoop'
 import { cmd, shellWord } from '@baton/runtime'
 import type { Site } from './facts.ts'
 import type { Found, Rule } from './findings.ts'

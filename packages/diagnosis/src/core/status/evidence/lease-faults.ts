@@ -1,6 +1,5 @@
 /** Reads from a controller's report why its lease is off, although it is configured. */
-import { LEASE_ADVICE } from '@baton/zkfc'
-import type { LeaseFault } from '@baton/zkfc'
+import { LEASE_ADVICE, type LeaseFault } from '@baton/zkfc'
 import { listProblems, reportOf } from '../../facts/answers.ts'
 import type { NameNodeFacts } from '../../facts/facts.ts'
 import { quoteProblem, type Reasoned } from './reasons.ts'

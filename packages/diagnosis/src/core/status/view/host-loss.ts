@@ -9,10 +9,8 @@
  * - `nobody`: no standby takes over, because only `sshfence` is left, a person must decide, or no
  *   majority of the coordination servers or JournalNodes is left.
  */
-import { fail, succeed } from '@baton/runtime'
-import type { Result } from '@baton/runtime'
-import { fencesNothing, requiresOperator, needsHost } from '@baton/zkfc'
-import type { FencingProof } from '@baton/zkfc'
+import { fail, succeed, type Result } from '@baton/runtime'
+import { fencesNothing, needsHost, requiresOperator, type FencingProof } from '@baton/zkfc'
 import { collectProofs, reportOf } from '../../facts/answers.ts'
 import { assumeLinks, findBlockedLinks } from '../evidence/blocked-links.ts'
 import type { NameNodeFacts, NameserviceFacts } from '../../facts/facts.ts'

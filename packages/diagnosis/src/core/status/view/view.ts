@@ -1,5 +1,4 @@
-import { canTakeHandover } from '@baton/zkfc'
-import type { Pause, AddressReport } from '@baton/zkfc'
+import { canTakeHandover, type AddressReport, type Pause } from '@baton/zkfc'
 import {
   causeOf,
   isActive,
