@@ -190,7 +190,7 @@ const PARSERS = [
   'packages/zkfc/src/node/fence-agent/agent-process.ts',
   'packages/zkfc/src/fencing/{shell-argument,ssh-retries}.ts',
   'packages/cli/src/shared/command-line/help-format.ts',
-  'packages/diagnosis/src/collector/{answer-of,name-nodes/ask-controller,name-nodes/ask-name-node,servers/ask-coordination-server}.ts',
+  'packages/diagnosis/src/collector/{answer-of,name-nodes/ask-controller,name-nodes/switchover-queries,servers/ask-coordination-server}.ts',
   'packages/hadoop/src/web/{journal-channels,name-node-beans,safe-mode}.ts',
   'packages/setup/src/operations/start-record.ts',
   'packages/host/src/units/systemd.ts',
