@@ -44,7 +44,7 @@ test.each([
   ['only the standby saw the lock', [WATCHES], [STANDBY_RUNS], ['nn1', 70_000, 'most']],
   [
     'only the standby saw the lock, until a pause began',
-    [WATCHES, event(50_000, 'nn2', 'paused')],
+    [WATCHES, event(50_000, 'nn2', 'paused', { pause: { sinceMs: 50_000, untilMs: 900_000 } })],
     [STANDBY_RUNS],
     ['nn1', 30_000, 'most'],
   ],
