@@ -238,3 +238,25 @@ test('when hundreds of sessions expire together, a write waits only for a part o
     },
     { config: 'maxClientCnxns=0' },
   ))
+
+test('amid a mass expiry, a client that is told of its own can create its ephemeral znode again', () =>
+  withServer(
+    async world => {
+      const watcher = await world.session({ timeoutMs: 20_000 })
+      const owners = await Promise.all(times(2000, () => world.session({ timeoutMs: 4000 })))
+      await Promise.all(
+        owners.map((owner, at) => owner.call(OpCode.create, create(`/${at}`, EPHEMERAL))),
+      )
+      await watcher.call(OpCode.getChildren, read('/', true))
+      await watcher.reply()
+      const returnOwner = async at => {
+        const { sessionId, password } = owners[at]
+        if ((await world.session({ sessionId, password })).sessionId !== 0n) return 'resumed'
+        const fresh = await world.session()
+        return (await fresh.call(OpCode.create, create(`/${at}`, EPHEMERAL))).err
+      }
+      const outcomes = await Promise.all(times(40, nth => returnOwner(50 * nth)))
+      expect(new Set(outcomes.filter(one => one !== 'resumed'))).toEqual(new Set([ErrorCode.ok]))
+    },
+    { config: 'maxClientCnxns=0' },
+  ))

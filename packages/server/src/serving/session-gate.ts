@@ -32,7 +32,7 @@ import {
 } from '../core/tree/session-tracker.ts'
 import { SessionTracker, type Session } from '../core/tree/session-tracker.ts'
 import { epochOf, formatZxid, isEpochStart } from '../core/tree/zxid.ts'
-import { ExpiryQueue } from './expiry-queue.ts'
+import { ExpiryBatches } from './expiry-batches.ts'
 
 export interface GateOptions {
   readonly clock: Clock
@@ -69,7 +69,7 @@ export class SessionGate {
   readonly #options: GateOptions
   /** The local sessions, which other servers do not know. */
   readonly #local: SessionTracker
-  readonly #expired: ExpiryQueue
+  readonly #expiry: ExpiryBatches
   #nextId: bigint
   #pausedMs = 0
   #cancel: Cancel | undefined
@@ -86,11 +86,7 @@ export class SessionGate {
     this.#options = options
     const { config, clock } = options
     this.#local = new SessionTracker(expiryStepMs(config.tickTimeMs), true)
-    this.#expired = new ExpiryQueue(clock, session => {
-      const isKnown = options.sessions.get(session.id) === session
-      if (isKnown) this.#onExpired(session)
-      return isKnown
-    })
+    this.#expiry = new ExpiryBatches(clock, options.sessions, session => this.#onExpired(session))
     const serverId = config.quorum?.myId ?? config.serverId
     this.#nextId = initialSessionId(serverId, clock.wallTime())
   }
@@ -118,7 +114,7 @@ export class SessionGate {
   stop(): void {
     this.#cancel?.()
     this.#options.sessions.stopExpiring()
-    this.#expired.clear()
+    this.#expiry.stop()
   }
 
   /**
@@ -135,7 +131,7 @@ export class SessionGate {
       this.#local.nextDueAt,
       nowMs + minSessionTimeoutMs,
     )
-    // A deadline that has passed is waiting for a learner's report. Check it again after one step.
+    // A deadline that has passed waits for a learner's report or a batch. Check it after one step.
     const delayMs = Math.min(
       nextTickAt - nowMs,
       nextDueAt > nowMs ? nextDueAt - nowMs : sessions.stepMs,
@@ -156,10 +152,10 @@ export class SessionGate {
   }
 
   #expire(): void {
-    const { sessions, stalledSessions, pipeline } = this.#options
+    const { stalledSessions, pipeline } = this.#options
     for (const session of stalledSessions()) this.touch(session)
     const reportedUntil = this.now() - (pipeline.role?.reportLagMs?.() ?? 0)
-    this.#expired.add(sessions.expire(reportedUntil))
+    this.#expiry.expire(reportedUntil)
     for (const session of this.#local.expire(this.now())) this.#onExpired(session)
   }
 
@@ -367,7 +363,7 @@ export class SessionGate {
       tracker.remove(id)
     }
     this.#options.pipeline.commit.forget(id)
-    this.#expired.onEnded(id)
+    this.#expiry.onEnded(id)
   }
 
   /** Returns the global session with this id, for `PrepRequestProcessor`. */

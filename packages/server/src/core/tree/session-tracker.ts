@@ -236,13 +236,19 @@ export class SessionTracker {
     this.#sessions.delete(id)
   }
 
-  /** Marks the expired sessions as closing and returns them. Each is returned only once. */
-  expire(now: number): readonly Session[] {
+  /** Marks up to `countMax` expired sessions as closing and returns them. Each is returned only once. */
+  expire(now: number, countMax = Infinity): readonly Session[] {
     const due: Session[] = []
     for (const at of [...this.#buckets.keys()].filter(at => at <= now).sort((a, b) => a - b)) {
       const bucket = this.#buckets.get(at) ?? []
+      for (const [index, session] of bucket.entries()) {
+        if (due.length === countMax) {
+          bucket.splice(0, index)
+          return due
+        }
+        this.#onBucketDue(session, now, due)
+      }
       this.#buckets.delete(at)
-      for (const session of bucket) this.#onBucketDue(session, now, due)
     }
     return due
   }
