@@ -289,6 +289,8 @@ describe('a server enforces its limits', () => {
   test('a busy server lets its connections take turns, and a caller that was put first waits for none', async () => {
     const { server, clock, link: connect } = await serve()
     const served: string[] = []
+    // Each call takes a millisecond.
+    clock.now = () => served.length
     const monitorHealth = implement(HAServiceProtocol.monitorHealth, (_, context) => {
       served.push(context.remote.host)
       if (context.remote.host === 'p') server.putFirst(context)
@@ -314,6 +316,15 @@ describe('a server enforces its limits', () => {
       [40, false],
       [40, false],
     ])
+  })
+
+  test('cheap calls of a single caller are all answered in the turn in which they arrive', async () => {
+    const { server, link: connect } = await serve()
+    registerRecorded(server, BOTH)
+    const link = connect()
+    link.onData(Buffer.concat([opening, ...Array.from({ length: 40 }, (_, at) => call(at))]))
+    await settled()
+    expect(link.sent).toHaveLength(40)
   })
 
   test('one response may be larger than the limit on unread responses', async () => {

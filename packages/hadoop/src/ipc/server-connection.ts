@@ -103,7 +103,7 @@ const SIMPLE_REFUSED: ErrorAnswer = {
 const NO_CLIENT_ID = new Uint8Array(0)
 /** The frame size limit until the handshake is complete. A Kerberos ticket has at most 64 KiB. */
 const HANDSHAKE_FRAME_BYTES_MAX = 128 * 1024
-/** After this many frames, the other connections have their turn. */
+/** Only this many calls begin at once, because their cost shows only when their handlers have run. */
 const FRAMES_AT_ONCE_MAX = 8
 
 export class ServerConnection {
@@ -128,6 +128,8 @@ export class ServerConnection {
   /** True while a login step or an authorization check is running. Reading pauses meanwhile. */
   #isCheckPending = false
   #awaitsAdmission = false
+  /** Until this time, the connection goes on although it is already in line for its next turn. */
+  #partEndsMs = 0
   #callsInFlight = 0
   #lastHeardMs: number
   #reading = true
@@ -249,7 +251,7 @@ export class ServerConnection {
 
   #updateReading(): void {
     if (this.#isClosed()) return
-    const wanted = this.#mayConsume()
+    const wanted = !this.#awaitsAdmission && this.#mayConsume()
     if (wanted === this.#reading) return
     this.#reading = wanted
     if (wanted) this.#link.resume()
@@ -257,7 +259,7 @@ export class ServerConnection {
   }
 
   #mayConsume(): boolean {
-    if (this.#draining || this.#isCheckPending || this.#awaitsAdmission) return false
+    if (this.#draining || this.#isCheckPending) return false
     if (this.#callsInFlight >= this.#options.limits.callsPerConnectionMax) return false
     return this.#options.mayStart()
   }
@@ -275,9 +277,18 @@ export class ServerConnection {
     try {
       if (this.#phase === 'header' && !this.#readHeader()) return
       if (!this.#mayTakeFrame()) return
+      if (this.#awaitsAdmission) {
+        // Each answer makes room for another call, so that many answers share one write.
+        if (this.#options.clock.now() < this.#partEndsMs) this.#takeFrame()
+        return
+      }
       const admission = this.#options.admission()
-      if (isAdmitted || admission.admits()) this.#takeFrames()
-      if (this.#mayTakeFrame()) this.#awaitAdmission(admission)
+      if (!isAdmitted && !admission.admits()) return this.#awaitAdmission(admission, 0)
+      for (let count = 0; count < FRAMES_AT_ONCE_MAX; count += 1) {
+        this.#takeFrame()
+        if (!this.#mayTakeFrame()) return
+      }
+      this.#awaitAdmission(admission, admission.partEndsMs)
     } catch (error) {
       if (!(error instanceof FrameLengthError)) throw error
       this.#refuseLength(error)
@@ -285,19 +296,18 @@ export class ServerConnection {
   }
 
   #mayTakeFrame(): boolean {
-    return !this.#isClosed() && this.#mayConsume() && this.#frames.nextLength() !== undefined
+    if (this.#frames.heldBytes === 0 || this.#isClosed()) return false
+    return this.#mayConsume() && this.#frames.nextLength() !== undefined
   }
 
-  #takeFrames(): void {
-    for (let count = 0; count < FRAMES_AT_ONCE_MAX; count += 1) {
-      const frame = this.#mayTakeFrame() ? this.#frames.next() : undefined
-      if (frame === undefined) return
-      this.#onFrame(frame)
-    }
+  #takeFrame(): void {
+    const frame = this.#frames.next()
+    if (frame !== undefined) this.#onFrame(frame)
   }
 
-  #awaitAdmission(admission: Admission): void {
+  #awaitAdmission(admission: Admission, partEndsMs: number): void {
     this.#awaitsAdmission = true
+    this.#partEndsMs = partEndsMs
     admission.enqueue(() => {
       this.#awaitsAdmission = false
       this.proceed(true)

@@ -31,12 +31,18 @@ export class Admission {
   /** Returns true if a request may begin at once. Otherwise the caller must use `enqueue`. */
   admits(): boolean {
     if (this.#waiting.length > 0) return false
+    if (this.#clock.now() < this.#shareEndsMs) return true
     const idleMs = this.#clock.idleMs?.()
-    if (idleMs === undefined) return true
-    if (idleMs === this.#idleMs) return this.#clock.now() < this.#shareEndsMs
-    // The process has waited for events since the last request, so this is a new turn.
+    if (idleMs !== undefined && idleMs === this.#idleMs) return false
+    // The process has waited for events since the share began, so this is a new turn.
     this.#beginShare()
     return true
+  }
+
+  /** Until this time, a caller that was just admitted may go on. Waiting callers get equal parts. */
+  get partEndsMs(): number {
+    const partMs = SHARE_MS / (this.#waiting.length + 1)
+    return Math.min(this.#shareEndsMs, this.#clock.now() + partMs)
   }
 
   /** Runs `job` after the jobs that wait already, and never inside this call. */
