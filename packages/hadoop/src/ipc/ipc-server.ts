@@ -57,8 +57,11 @@ export interface ReadHandler {
   read(request: Uint8Array, nextStep: NextStep): Promise<Uint8Array>
 }
 
-/** Lets other calls go on during a long read. Rejects if the caller has gone. */
-export type NextStep = () => Promise<void>
+/**
+ * Lets other calls go on during a long read. Rejects if the caller has gone. Without an estimate of
+ * the answer's size, the read counts as large.
+ */
+export type NextStep = (answerBytes?: number) => Promise<void>
 
 /** Like `implement`, for a read. `handle` awaits `nextStep` before each piece of its work. */
 export function implementRead<Request, Response>(
@@ -227,8 +230,8 @@ export class IpcServer {
     }
   }
 
-  async #nextStep(connection: ServerConnection): Promise<void> {
-    await this.#reads.nextStep()
+  async #nextStep(connection: ServerConnection, answerBytes?: number): Promise<void> {
+    await this.#reads.nextStep(answerBytes)
     if (connection.isClosed)
       throw new ServiceException('java.io.IOException', 'the caller has gone')
   }
@@ -271,7 +274,7 @@ export class IpcServer {
     try {
       if (call.request === undefined) throw new ProtocolError('the call has no request message')
       const response = await ('read' in found
-        ? found.read(call.request, () => this.#nextStep(connection))
+        ? found.read(call.request, answerBytes => this.#nextStep(connection, answerBytes))
         : found.run(call.request, call.context))
       return { kind: 'response', response }
     } catch (error) {

@@ -8,7 +8,7 @@ async function start() {
   sim.host('server').spawn('server', ({ clock }) => void (queue = new ReadQueue(clock)))
   await sim.runFor(1)
   const events = []
-  const read = (name, count, answerBytes = 0) => {
+  const read = (name, count, answerBytes = 2e6) => {
     const reader = { queuedBytes: 0, writtenBytes: 0, whenDrained: async () => {} }
     reader.reset = () => {
       events.push(`reset ${name}`)
@@ -16,7 +16,7 @@ async function start() {
     }
     for (let at = 0; at < count; at += 1) {
       void queue.add(reader, async () => {
-        await queue.nextStep()
+        await queue.nextStep(answerBytes)
         events.push(name)
         reader.queuedBytes += answerBytes
       })
@@ -61,6 +61,15 @@ test('a slow reader is not reset, even if another reader needs the memory', asyn
   slow.queuedBytes = 0
   await sim.runFor(100)
   expect(events).toEqual(['slow', 'waiting'])
+})
+
+test('a small tail does not wait for the readers that have used up the room', async () => {
+  const { sim, events, read } = await start()
+  for (const name of 'abcd') read(name, 1, 120e6)
+  await sim.runFor(100)
+  read('small', 1, 1e6)
+  await sim.runFor(100)
+  expect(events).toEqual(['a', 'b', 'c', 'small'])
 })
 
 test('twenty standbys with large tails do not wait for each other', async () => {

@@ -31,6 +31,14 @@ function missOf(cache: JournaledEditsCache, sinceTxid: number): CacheMissError {
   throw new Error(`${sinceTxid} was not missed`)
 }
 
+test('the edits cache estimates the size of a tail across its chunks', () => {
+  const cache = new JournaledEditsCache(100_000)
+  for (let txid = 1; txid <= 1000; txid += 100) put(cache, txid, 100)
+  expect(cache.estimateBytes(250, 500)).toBe(500 * OP_BYTES)
+  expect(cache.estimateBytes(991, 500)).toBe(10 * OP_BYTES)
+  expect(cache.estimateBytes(1001, 500)).toBe(0)
+})
+
 test('the edits cache returns an edit log header and the requested number of edits, starting at any cached txid', () => {
   const cache = new JournaledEditsCache(100_000)
   put(cache, 10, 3)

@@ -140,6 +140,17 @@ export class JournaledEditsCache {
     return { txnCount: lastTxid - sinceTxid + 1, editLog: joinBytes(pieces) }
   }
 
+  /** Estimates the size of the edits that `retrieve` would return, without reading any of them. */
+  estimateBytes(sinceTxid: number, txnsMax: number): number {
+    const firstWanted = this.#chunks.findLastIndex(({ lastTxid }) => lastTxid < sinceTxid) + 1
+    let bytes = 0
+    for (const { firstTxid, lastTxid, usedBytes } of this.#chunks.slice(firstWanted)) {
+      const count = Math.min(lastTxid + 1, sinceTxid + txnsMax) - Math.max(firstTxid, sinceTxid)
+      if (count > 0) bytes += (usedBytes * count) / (lastTxid + 1 - firstTxid)
+    }
+    return bytes
+  }
+
   /** Builds the cache miss error with the same message as Hadoop. */
   #miss(sinceTxid: number): CacheMissError {
     const lowestTxid = this.#chunks[0]?.firstTxid
