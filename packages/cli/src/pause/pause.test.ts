@@ -108,3 +108,14 @@ test('baton pause shortens a long reason with a warning, and keeps its line brea
   expect(result).toMatchObject({ rc: 0, stderr: expect.stringContaining('longer than 500') })
   expect(sent.mock.calls[0][1].reason).toBe(`disks\n${'x'.repeat(493)}…`)
 })
+
+test.each([
+  [[], 'Until then there is no failover'],
+  [['nn2'], 'Until then nn2 does not take over'],
+])('baton pause %j says what the pause prevents', async (args, effect) => {
+  const answer = reporting()
+  answer.value.nameNode = { reported: 'active' }
+  vi.spyOn(ControlClient.prototype, 'pause').mockResolvedValue(answer)
+  const { stdout } = await run([...CONFIGURATION, 'pause', ...args, '--reason', 'disks'])
+  expect(stdout).toContain(effect)
+})

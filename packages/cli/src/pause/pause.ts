@@ -5,6 +5,7 @@ import { batonCmd, batonCmdOnOne, inBackticks } from '@baton/hadoop/cluster-comm
 import { minuteText, sleep, type Address } from '@baton/runtime'
 import {
   causeOfPause,
+  describeEffectOfPause,
   describeEndOfPause,
   fitPauseReason,
   PAUSE_MS_MAX,
@@ -124,7 +125,7 @@ async function pause(io: CliIo, controllers: Controllers, given: Asked): Promise
     : `${whom} is NOT paused: no controller accepted the request`
   const foot = knows
     ? [
-        `Until then there is no failover, even if the active NameNode dies. ${inBackticks(batonCmdOnOne('resume'))} ends the pause`,
+        `${describeEffectOfPause(given.namenodeId)}. ${inBackticks(batonCmdOnOne('resume'))} ends the pause`,
         ...(isNoneActive(answered) ? [NONE_ACTIVE] : []),
       ].map(commandCompleter(controllers.conf, controllers.nameservice))
     : []

@@ -472,6 +472,13 @@ export function pausedUntil({ untilMs, owner, reason }: Pause): string {
   return `paused until ${minuteText(untilMs)} UTC by ${owner}: "${visibleText(reason)}"`
 }
 
+/** Says what a pause prevents. Without an id, the whole nameservice is paused. */
+export function describeEffectOfPause(namenodeId: string | undefined): string {
+  return namenodeId === undefined
+    ? 'Until then there is no failover, even if the active NameNode dies'
+    : `Until then ${namenodeId} does not take over. If it is active, no other NameNode replaces it, even if it dies`
+}
+
 function describeReader({ namenodeId, isForeign, misses }: BreadcrumbReader): string {
   const what = isForeign ? "is Hadoop's" : "does not answer, and may be Hadoop's"
   const todo =

@@ -11,7 +11,7 @@ import { runsInPods } from '../evidence/pod-names.ts'
 import { ADVICE_ON_SILENT_PODS } from '../advice/pods.ts'
 import { ruleOf, RULES, type RuleName, type Finding } from '../rules/index.ts'
 import { isEverythingDown } from '../rules/outage.ts'
-import type { Found } from '../rules/rule.ts'
+import { referToOthers, type Found } from '../rules/rule.ts'
 import { explainUnresolved } from '../advice/silent-daemons.ts'
 import { findUnidentified } from './unidentified-servers.ts'
 import { listAnswers, adviseOnRefusal, type View } from '../view/view.ts'
@@ -53,9 +53,9 @@ function judge(view: View): readonly Finding[] {
     .flatMap(rule => applyRule<RuleName, View, Found, Severity>(rule, view))
     .map(one => locate(view, one))
   const isBlocked = view.candidates.length > 0 && found.some(preventsFailover)
-  const remedy = 'correct the problems below, so that a standby can take over'
+  const advice = referToOthers(', so that a standby can take over')
   const advised = found.map(one =>
-    isBlocked && ruleOf(one).isSolvedByFailover ? { ...one, remedy } : one,
+    isBlocked && ruleOf(one).isSolvedByFailover ? { ...one, ...advice } : one,
   )
   return sortBySeverity(advised)
 }

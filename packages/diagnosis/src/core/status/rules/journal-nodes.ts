@@ -22,6 +22,7 @@ import { isJournalUnsure, type View } from '../view/view.ts'
 import { adviseNewJournal, adviseRecovery, adviseStarts, COPY_JOURNAL } from './members.ts'
 import {
   defineRules,
+  referToOthers,
   showAsUnusable,
   showUnlessSilent,
   type ChooseInCheck,
@@ -64,7 +65,7 @@ export const LOST_JOURNAL_RULES = defineRules([
         .map(active => ({
           ...about('journalnode'),
           why: `too few accept the edits of ${active.id}, so it shuts down at its next write${nameFaults(view)}`,
-          remedy: adviseNewWriter(view, active),
+          ...adviseNewWriter(view, active),
         })),
   },
   {
@@ -391,18 +392,16 @@ function adviseOnFullDisks(addresses: readonly string[]): string {
 }
 
 /** The active NameNode cannot be kept, because it has to write an edit to begin a new segment. */
-function adviseNewWriter(view: View, active: NameNodeFacts): string {
+function adviseNewWriter(view: View, active: NameNodeFacts): Pick<Found, 'remedy' | 'refersToOthers'> {
   const { candidates, election } = view
   const [next] = candidates
-  if (view.active.length > 1) return 'check again when only one NameNode is active'
-  if (next === undefined) {
-    return 'correct the problems below, so that a standby can take over'
-  }
+  if (view.active.length > 1) return { remedy: 'check again when only one NameNode is active' }
+  if (next === undefined) return referToOthers(', so that a standby can take over')
   const how =
     election === undefined
       ? batonCmdOnOne('haadmin', `-failover ${active.id} ${next.id}`)
       : `end ${active.id} on ${active.host}: ${adviseKill(view, active)}`
-  return `let ${next.id} take over from ${active.id} and begin a new segment: ${how}`
+  return { remedy: `let ${next.id} take over from ${active.id} and begin a new segment: ${how}` }
 }
 
 function adviseOnOtherCluster(view: View, node: JournalNodeFacts): string {

@@ -425,7 +425,7 @@ test('a report of lost JournalNodes or ZooKeeper servers does not mention an act
   const nameNodes = [nameNode('nn1', 'standby'), nn2]
   const [none, ...missing] = buildStatus({ ...without, nameNodes }).findings
   expect(none?.remedy).toContain('correct the problems below')
-  expect(none?.rule).toBe('no-active')
+  expect(none).toMatchObject({ rule: 'no-active', refersToOthers: true })
   for (const { why } of missing.slice(0, 2)) expect(why).toContain('no NameNode becomes active')
 })
 

@@ -29,6 +29,7 @@ import type { OutlivedLock } from '../advice/lock-holder.ts'
 import { runsInPods } from '../evidence/pod-names.ts'
 import { isChangingServer, takeoverBy } from '../evidence/readiness.ts'
 import { adviseBeforeStart, adviseInsteadOfStart } from '../advice/silent-daemons.ts'
+import { isFailoverPaused } from '../view/paused-failover.ts'
 import { listAnswers, type View } from '../view/view.ts'
 import {
   adviseOnFailure,
@@ -42,7 +43,7 @@ import { warnOfHeldReports } from './old-image.ts'
 import { adviseOnObserver } from './observers.ts'
 import { describeStrayLock, STRAY_LOCK } from './one-election.ts'
 import { adviseOnSafeModePause } from './safe-mode-pause.ts'
-import { defineRules, type FindingOf, type Found } from './rule.ts'
+import { defineRules, referToOthers, type FindingOf, type Found } from './rule.ts'
 import { adviseOnSilence, answersItsController, waitForDump } from './silent-name-node.ts'
 
 export const FORCED =
@@ -157,9 +158,12 @@ export const OUTAGE_RULES = defineRules([
       const why = `no NameNode says that it is active, so clients ${can} write${hidden}`
       const then =
         view.election === undefined ? ', then check again' : '; a controller then acts by itself'
-      const remedy =
-        adviseOnOutage(view) ?? `${warnOfHeldReports(view)}correct the problems below${then}`
-      const found = { ...about('nameservice', nameservice), why, remedy, never: FORCED }
+      const [own, warning] = [adviseOnOutage(view), warnOfHeldReports(view)]
+      const advice =
+        own === undefined && warning === ''
+          ? referToOthers(then)
+          : { remedy: own ?? warning + referToOthers(then).remedy }
+      const found = { ...about('nameservice', nameservice), why, ...advice, never: FORCED }
       const loss = describeMissingEdits(view)
       if (loss === undefined) return [found]
       const gist = 'committed edits are missing on the JournalNodes'
@@ -391,9 +395,9 @@ function frozen({ nameNodes }: View): readonly NameNodeFacts[] {
  * their controller has proven that client requests are stuck.
  */
 function hanging(view: View): readonly NameNodeFacts[] {
-  const { active, electionState, nameNodes, pauses } = view
+  const { active, electionState, nameNodes } = view
   const stuck = active.filter(node => ownReportOf(node)?.silence?.isProven === true)
-  if (active.length > 0 || pauses.length > 0) return stuck
+  if (active.length > 0 || isFailoverPaused(view)) return stuck
   return nameNodes.filter(node => {
     const isSilent =
       isLate(node.status) && !frozen(view).includes(node) && !answersItsController(node)
@@ -482,7 +486,7 @@ export function findWaitForTakeover<Finding extends FindingOf<string>>(
   const { candidates, electionState, isJournalLost } = view
   const old = lost.find(({ id }) => id === electionState?.breadcrumb)
   const isUnderWay = candidates.length > 0 || isBeingReplaced(view, old?.id ?? '')
-  const isHeldUp = isJournalLost || view.pauses.length > 0 || failuresIn(view).length > 0
+  const isHeldUp = isJournalLost || isFailoverPaused(view) || failuresIn(view).length > 0
   if (old === undefined || !isUnderWay || isHeldUp) return undefined
   return findings.find(
     one =>
@@ -497,10 +501,10 @@ export function findWaitForTakeover<Finding extends FindingOf<string>>(
  * if other rules have the advice.
  */
 function adviseOnOutage(view: View): string | undefined {
-  const { pauses, election, electionState: asked, candidates, nameNodes, isJournalLost } = view
+  const { election, electionState: asked, candidates, nameNodes, isJournalLost } = view
   const candidate = candidates[0] ?? nameNodes.find(node => isAboutToJoin(view, node))
   const [failing] = failuresIn(view)
-  if (pauses.length > 0) {
+  if (isFailoverPaused(view)) {
     const isThere = nameNodes.some(({ status }) => status.kind === 'answered')
     const silent = nameNodes.find(({ id, status }) => id === asked?.breadcrumb && isLate(status))
     const wait = silent ? waitForDump(silent) : ''

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest'
 import {
   STARTING,
   buildStatus,
+  down,
   election,
   knowing,
   knows,
@@ -115,3 +116,37 @@ test.each([
     expect(first?.remedy).toMatch(steps)
   },
 )
+
+/** nn1 is the last active NameNode. A state of null means that the NameNode is down. */
+function statusWithPauseOf(paused: string, states: readonly (string | null)[]) {
+  const nameNodes = states.map((state, at) => {
+    const id = `nn${at + 1}`
+    const controller = knows(id, { ...pause, namenodeId: paused })
+    return state === null ? { ...down(id), ...controller } : nameNode(id, state, controller)
+  })
+  return buildStatus({ ...well, nameNodes })
+}
+
+test.each([
+  [['active', null, 'standby']],
+  [[null, 'standby', 'standby']],
+  [[null, null, 'standby']],
+])('the pause of one standby is not blamed if another could take over: %j', states => {
+  const { findings, verdict } = statusWithPauseOf('nn3', states)
+  expect(verdict.text).not.toContain('paused')
+  expect(findings[0]?.remedy).not.toContain('resume')
+  expect(findings.find(({ rule }) => rule === 'paused')).toMatchObject({
+    severity: 'warning',
+    why: expect.stringContaining('Until then nn3 does not take over'),
+    remedy: expect.stringMatching(/^once the work is done/),
+  })
+})
+
+test.each([
+  ['the last active NameNode', 'nn1', [null, 'standby', 'standby']],
+  ['the only standby', 'nn2', [null, 'standby']],
+])('an outage waits for the pause of %s', (_, paused, states) => {
+  const { findings } = statusWithPauseOf(paused, states)
+  expect(findings[0]?.remedy).toMatch(/^end the pause/)
+  expect(findings[1]).toMatchObject({ rule: 'paused', severity: 'error' })
+})

@@ -1,15 +1,16 @@
 import { batonCmdOnOne } from '@baton/hadoop/cluster-commands'
-import { pausedUntil } from '@baton/zkfc'
+import { describeEffectOfPause, pausedUntil } from '@baton/zkfc'
 import { about } from '../../subjects.ts'
 import { reportOf } from '../../facts/answers.ts'
+import { isFailoverPaused } from '../view/paused-failover.ts'
 import { isPlainOutage } from './outage.ts'
-import { defineRules, errorIfNoCandidate } from './rule.ts'
+import { defineRules } from './rule.ts'
 import { adviseOnSafeModePause } from './safe-mode-pause.ts'
 
 export const PAUSE_RULES = defineRules([
   {
     name: 'paused',
-    severity: errorIfNoCandidate,
+    severity: view => (isFailoverPaused(view) ? 'error' : 'warning'),
     check: 'notice',
     stopsSwitchover: 'ifError',
     logs: 'none',
@@ -18,10 +19,10 @@ export const PAUSE_RULES = defineRules([
         ...(pause.namenodeId
           ? about('namenode', pause.namenodeId)
           : about('nameservice', view.nameservice)),
-        why: `${pausedUntil(pause)}. Until then there is no failover, even if the active NameNode dies`,
+        why: `${pausedUntil(pause)}. ${describeEffectOfPause(pause.namenodeId)}`,
         ...(adviseOnSafeModePause(view, [pause]) ?? {
           // The finding about such an outage says when to end the pause.
-          remedy: isPlainOutage(view)
+          remedy: isPlainOutage(view) && isFailoverPaused(view)
             ? 'follow the advice above. No failover happens before this pause ends'
             : `once the work is done: ${batonCmdOnOne('resume')}`,
         }),

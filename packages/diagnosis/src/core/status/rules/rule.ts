@@ -9,6 +9,8 @@ export interface Found extends Omit<shared.Found, keyof Named>, About, Reasoned 
   readonly fencingOf?: string
   /** Why no standby can take over, in a few words: "nn2 is down". */
   readonly gist?: string
+  /** Present if `remedy` only refers to the other findings, so that one of those has the first step. */
+  readonly refersToOthers?: true
 }
 
 export type FindingOf<Name extends string> = shared.Finding<
@@ -129,4 +131,9 @@ export function delayMove(view: View, hasObstacle = false): string {
   const { isJournalLost, isNewWriterRefused } = view
   const mustWait = hasObstacle || lacksElection(view) || isJournalLost || isNewWriterRefused
   return mustWait ? 'once the other problems are corrected: ' : ''
+}
+
+/** Returns the advice of a finding for which nothing can be done but to correct the other findings. */
+export function referToOthers(rest: string): Pick<Found, 'remedy' | 'refersToOthers'> {
+  return { remedy: `correct the problems below${rest}`, refersToOthers: true }
 }

@@ -21,6 +21,7 @@ import { adviseOnProcess, adviseResume, findProcess } from '../advice/local-caus
 import { podOf } from '../evidence/pod-names.ts'
 import { describePod } from '../advice/pods.ts'
 import { adviseBeforeStart, adviseInsteadOfStart } from '../advice/silent-daemons.ts'
+import { isFailoverPaused } from '../view/paused-failover.ts'
 import type { View } from '../view/view.ts'
 
 /** True if the NameNode does not answer this host, although it answers its own controller. */
@@ -105,7 +106,7 @@ function adviseOnAnswer(view: View, node: NameNodeFacts): string {
   const log = pod ? `with ${commandForLog(view, 'namenode', [host])}` : `on ${host}`
   const look = `read the log of ${id} ${log}, and wait while it loads edits, saves its namespace or collects garbage. Only if it does none of these: ${kill}`
   if (report?.health.state === 'notResponding') {
-    return view.pauses.length > 0 ? waitForDump(node) + look : look
+    return isFailoverPaused(view) ? waitForDump(node) + look : look
   }
   const there = adviseStatusOn(view, host)
   if (there === undefined) return look
