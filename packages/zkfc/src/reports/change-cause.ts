@@ -86,7 +86,9 @@ function findRequest(
     // anyway, the request is not described as failed.
     const isMoved = to === namenodeId && !events.some(isFailedTry)
     const failed = ended?.ok === false && !isMoved ? `, which failed${because(ended.cause)}` : ''
-    const reason = request.reason === undefined ? '' : ` (${visibleText(request.reason)})`
+    // The cause is a phrase of one line. The step of the request shows the reason as it was given.
+    const line = request.reason?.replaceAll('\n', ' ')
+    const reason = line === undefined ? '' : ` (${visibleText(line)})`
     return { at, why: `${caller} asked for a failover to ${namenodeId}${reason}${failed}` }
   }
   const cede = find(events, 'cedeRequested')

@@ -11,7 +11,8 @@ export function describeChange(change: RoleChange): string {
   const { why, withoutActive } = change
   const outage = withoutActive && `No NameNode was active for ${withoutActiveText(withoutActive)}`
   const more = [describeEffort(change), outage ?? [], qualifyOutage(change)]
-  return [`${describeOutcome(change)}: ${why}`, more].flat(2).join('. ')
+  // The cause may end with a sentence of Hadoop's, which has its own period.
+  return [`${describeOutcome(change)}: ${why.replace(/\.$/, '')}`, more].flat(2).join('. ')
 }
 
 /** Returns the sentences of `describeChange` other than the outcome, its cause and the outage. */

@@ -61,6 +61,11 @@ export class LockWatch {
     }
   }
 
+  /** True if the controller has had no connection to ZooKeeper at some time since `at`. */
+  wasDisconnectedSince(at: number): boolean {
+    return this.#gaps.some(({ untilAt }) => untilAt > at)
+  }
+
   /** True if a pause ended just before this event. */
   isJustResumed(event: ControllerEvent): boolean {
     return event.at - this.#resumedAt <= afterPauseMs(event)

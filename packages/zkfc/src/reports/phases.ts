@@ -7,7 +7,8 @@ import { isServingAgain, type RoleChange, type WithoutActive } from './role-chan
 
 /**
  * A step of the failover is named after the event that ends it. The others are waits: `paused` for
- * the end of a pause, `ready` for the next active NameNode or its controller to be healthy, and
+ * the end of a pause, `ready` for the next active NameNode or its controller to be healthy,
+ * `coordination` for the return of the coordination service and the end of the old lock, and
  * `missingEdits` for committed edits that the JournalNodes lack.
  */
 type PhaseName =
@@ -18,6 +19,7 @@ type PhaseName =
   | 'activated'
   | 'paused'
   | 'ready'
+  | 'coordination'
   | 'missingEdits'
 
 export interface FailoverPhase {
@@ -97,7 +99,7 @@ function phaseEndedBy(
     previous,
     isWorking,
   }: { readonly previous: PhaseName | undefined; readonly isWorking: boolean },
-  { from, to }: RoleChange,
+  { from, to, wasDisconnected }: RoleChange,
 ): PhaseName | undefined {
   switch (event.kind) {
     case 'healthChanged': {
@@ -109,7 +111,8 @@ function phaseEndedBy(
       return previous === undefined && event.namenodeId === from ? 'seen' : undefined
     }
     case 'lockAcquired':
-      return previous === undefined || previous === 'seen' ? 'locked' : previous
+      if (previous !== undefined && previous !== 'seen') return previous
+      return wasDisconnected ? 'coordination' : 'locked'
     case 'decision':
       return event.failure === 'missingEdits' ? 'missingEdits' : undefined
     // A controller reads the breadcrumb only after it has found that no edits are missing.
@@ -176,6 +179,7 @@ function namePhases(change: RoleChange): Readonly<Record<PhaseName, string>> {
     locked: detection,
     paused: isMixed ? detection : 'the pause',
     ready: `the wait for ${to} to be ready`,
+    coordination: 'the wait for the coordination service',
     missingEdits: 'the wait for missing edits',
     steppedDown: 'fencing',
     fenced: 'fencing',

@@ -40,6 +40,8 @@ export interface RoleChange {
   readonly withoutActive?: WithoutActive
   /** The pauses of `from`, of `to` or of the nameservice that ended during the outage, if any. */
   readonly pauses?: readonly PausePeriod[]
+  /** Present if the first controller that got the lock could not reach ZooKeeper during the change. */
+  readonly wasDisconnected?: true
   /** The number of failed attempts to activate a NameNode. */
   readonly failedCount: number
   /** The method that fenced the old active. Absent if it was not fenced. */
@@ -94,6 +96,8 @@ interface Draft {
   readonly beforeLock?: BeforeLock | undefined
   /** True if the change began just after the end of a pause. */
   readonly isAfterPause?: boolean
+  /** Set when the first controller gets the lock. */
+  wasDisconnected?: boolean
 }
 
 /**
@@ -288,6 +292,10 @@ class ChangeFinder {
       this.#open(event, watch)
     }
     this.#draft?.events.push(event)
+    if (event.kind === 'lockAcquired' && this.#draft !== undefined) {
+      const beganAt = this.#draft.events[0]?.at ?? event.at
+      this.#draft.wasDisconnected ??= watch.wasDisconnectedSince(beganAt)
+    }
     this.#signs.take(event)
     this.#follow(event)
   }
@@ -425,6 +433,7 @@ class ChangeFinder {
       ...(isUnseen && seenAt !== undefined ? { lastActiveAt: seenAt } : {}),
       why: describeCause(events, from, to) + heldBack(draft, from, to),
       ...(withoutActive === undefined ? {} : { withoutActive }),
+      ...(draft.wasDisconnected === true && { wasDisconnected: true }),
       failedCount: events.filter(isFailedTry).length,
       ...(fencedBy === undefined ? {} : { fencedBy }),
       actions: [],

@@ -187,3 +187,23 @@ test('the wait for missing edits is a phase of its own', () =>
     expectNear(sumMs('missingEdits'), askedMs - lockedMs, text)
     expect(text).toContain('the wait for missing edits')
   }))
+
+test('the wait for the coordination service is a phase of its own', () =>
+  withCluster({ seed: 1, isQuiet: true }, async (cluster, events) => {
+    const { sim, server, nameNodes } = cluster
+    server.process.kill()
+    await sim.runFor(1000)
+    const faultMs = sim.now
+    nameNodes.get('nn1').process.kill()
+    await sim.runFor(8000)
+    server.start()
+
+    const { sumMs, activeMs, text } = await cluster.finish(events)
+    const lockedMs = cluster.seen.findLast(
+      ({ before, after }) => after?.lock?.owner !== before?.lock?.owner,
+    ).ms
+    expectNear(sumMs(), activeMs - faultMs, text)
+    expectNear(sumMs('seen', 'locked'), 0, text)
+    expectNear(sumMs('coordination'), lockedMs - faultMs, text)
+    expect(text).toContain('the wait for the coordination service')
+  }))

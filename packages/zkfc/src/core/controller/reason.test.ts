@@ -9,3 +9,9 @@ test.each([
   expect(reasonIn(formatCallerContext(given))).toEqual({ reason: kept })
   expect(warnOfLongReason(given)).toHaveLength(count)
 })
+
+test('a reason keeps its line breaks, although the caller context is one line', () => {
+  const context = formatCallerContext('new disks\r\nin rack 4\n')
+  expect(context).not.toMatch(/[\r\n]/)
+  expect(reasonIn(context)).toEqual({ reason: 'new disks\nin rack 4' })
+})

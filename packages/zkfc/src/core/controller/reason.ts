@@ -4,6 +4,8 @@
  */
 const CLI = 'CLI'
 const BEGIN = `${CLI}: `
+/** Stands for a line break in the caller context, because an entry of those logs is one line. */
+const LINE_BREAK = '¶'
 export const REASON_CHARS_MAX = 500
 
 export function formatCallerContext(reason = ''): string {
@@ -14,7 +16,7 @@ export function formatCallerContext(reason = ''): string {
 /** Extracts the reason from a caller context. Returns an empty object if there is none. */
 export function reasonIn(callerContext = ''): { readonly reason?: string } {
   if (!callerContext.startsWith(BEGIN)) return {}
-  return { reason: shorten(callerContext.slice(BEGIN.length)) }
+  return { reason: shorten(callerContext.slice(BEGIN.length)).replaceAll(LINE_BREAK, '\n') }
 }
 
 /** Returns a warning if the history will keep only the beginning of this reason. */
@@ -40,7 +42,8 @@ function warnOfShortening(text: string): readonly string[] {
 }
 
 function toOneLine(text: string): string {
-  return text.replaceAll(/[\s\p{Cc}]+/gu, ' ').trim()
+  const lines = text.split('\n').map(line => line.replaceAll(/[\s\p{Cc}]+/gu, ' ').trim())
+  return lines.filter(line => line !== '').join(LINE_BREAK)
 }
 
 /**
