@@ -14,6 +14,7 @@ export interface ShownFinding {
   readonly remedy: string | null
   /** A warning about an action that the operator must not take, because it would do harm. */
   readonly never?: string | undefined
+  readonly refersToOthers?: true
   readonly consequences?: { readonly id: string; readonly all: readonly ShownFinding[] }
 }
 
@@ -31,18 +32,21 @@ export function withConsequences(
   })
 }
 
-/** Repeats the remedy of the most severe problem, if that is an incident. */
-export function firstRemedy([first]: readonly ShownFinding[]): Child {
-  if (!first?.remedy || !['critical', 'error', 'unclear'].includes(first.severity)) return undefined
+/** In an incident, repeats the first remedy that names a step, and the warnings up to that one. */
+export function firstRemedy(all: readonly ShownFinding[]): Child {
+  if (!['critical', 'error', 'unclear'].includes(all[0]?.severity ?? '')) return undefined
+  const first = all.find(one => !one.refersToOthers && one.severity !== 'notice') ?? all[0]
+  if (!first?.remedy) return undefined
   return element(
     'section',
     { class: 'first' },
     element('h2', {}, `What to do first about ${first.about}`),
     remedyLines(first),
+    all.slice(0, all.indexOf(first)).map(({ never }) => remedyLines({ remedy: null, never })),
   )
 }
 
-function remedyLines({ remedy, never }: ShownFinding): Child {
+function remedyLines({ remedy, never }: Pick<ShownFinding, 'remedy' | 'never'>): Child {
   return [
     remedy === null ? undefined : element('p', { class: 'remedy' }, withCode(`→ ${remedy}`)),
     never && element('p', { class: 'never' }, withForbiddenCode(`Never: ${never}`)),

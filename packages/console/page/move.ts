@@ -3,9 +3,10 @@
  * and only the history knows whether a change of roles was planned.
  */
 import { isAbout, SWITCHOVER_RULES } from '@baton/diagnosis/findings'
-import type { Finding, NameserviceStatus } from '@baton/diagnosis/status'
+import type { Finding, NameNodeStatus, NameserviceStatus } from '@baton/diagnosis/status'
 import type { Failover } from '@baton/console/web'
 import { maxOf } from '@baton/runtime'
+import { describeHindrance } from './hindrance.ts'
 
 /** A move of the active role that the status alone would misrepresent. */
 export interface Move {
@@ -25,6 +26,8 @@ const SWITCHOVER_MS = 20_000
 const ANSWER_AGE_MS_MAX = 2_000
 /** The old NameNode's controller is back in the election within this time after a switchover. */
 const SETTLES_MS_MAX = 5_000
+/** A NameNode answers no RPC while it becomes active. Its controller reports progress within this time. */
+const PROGRESS_MS_MAX = 6_000
 /** An event that is further ahead of the status than this comes from a host with a wrong clock. */
 const AHEAD_MS_MAX = 10_000
 
@@ -33,9 +36,11 @@ export function findMove(status: NameserviceStatus, past: readonly Failover[]): 
   const [newest] = past
   if (newest === undefined || newest.from === null) return undefined
   if (newest.isOver && (newest.to === null || newest.to === newest.from)) return undefined
-  return newest.isPlanned
-    ? findSwitchover(status, newest, allowedMs(past))
-    : findFailure(status, newest)
+  if (newest.isPlanned) return findSwitchover(status, newest, allowedMs(past))
+  if (!newest.mayBePlanned) return findFailure(status, newest)
+  // Only the old NameNode itself can still show that it has stepped down, and has not exited.
+  const old = status.nameNodes.find(({ id }) => id === newest.from)
+  return old?.state === 'standby' ? findSwitchover(status, newest, allowedMs(past)) : undefined
 }
 
 /** True if a planned switchover has not ended in the usual time. */
@@ -76,12 +81,20 @@ function findSwitchover(
 }
 
 /** A controller that has died or is cut off records no failure, so only the status shows that. */
-function canSucceed({ nameNodes, findings }: NameserviceStatus, { from }: Failover): boolean {
-  if (findings.some(({ rule }) => rule === 'coordination-down')) return false
-  return nameNodes.some(
-    ({ id, state, refusesConnections, controller }) =>
-      id !== from && state !== 'observer' && !refusesConnections && controller?.isAlive,
-  )
+function canSucceed(status: NameserviceStatus, { from, target, atMs }: Failover): boolean {
+  if (status.findings.some(({ rule }) => rule === 'coordination-down')) return false
+  if (describeHindrance(status) !== '') return false
+  const isProgressDue = status.atMs - (target?.lockedAtMs ?? atMs) >= PROGRESS_MS_MAX
+  return status.nameNodes
+    .filter(({ id }) => (target === null ? id !== from : id === target.id))
+    .some(node => mayBecomeActive(node, isProgressDue))
+}
+
+function mayBecomeActive(node: NameNodeStatus, isProgressDue: boolean): boolean {
+  const { state, refusesConnections, controller } = node
+  if (state === 'observer' || refusesConnections || !controller?.isAlive) return false
+  const hasProgress = (controller.report?.transition?.txid ?? null) !== null
+  return state !== null || hasProgress || !isProgressDue
 }
 
 function findFailure(status: NameserviceStatus, failover: Failover): Move | undefined {

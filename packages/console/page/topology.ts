@@ -188,12 +188,20 @@ function inHeader(
   }
   const { stage, failover } = move
   const isOld = id === failover.from
+  const isTarget = id === failover.target?.id
+  const hasFailed = stage === 'failing' || stage === 'replaced'
+  if (hasFailed && failover.hasSteppedDown) {
+    if (isOld) return { grade: 'well', state: 'stepped down' }
+    if (isTarget && id !== failover.to) return { grade: 'missing', state: 'has not taken over' }
+  }
   if (stage === 'failing') return isOld ? { grade: 'missing', state: 'may have failed' } : {}
   if (stage === 'replaced') {
     if (id === failover.to) return { grade: 'active', state: 'active' }
     return isOld ? { grade: 'missing', state: 'replaced' } : {}
   }
   if (isOld && stage === 'switching') return { grade: 'well', state: 'hands over' }
+  if (isTarget && stage === 'switching' && state === null)
+    return { grade: 'well', state: 'takes over' }
   const isRejoining = takeover?.obstacles.every(({ kind }) => kind === 'election') === true
   return isRejoining ? { grade: 'well' } : {}
 }

@@ -4,6 +4,7 @@ import type { Finding, NameserviceStatus } from '@baton/diagnosis/status'
 import type { Failover, HeardNameservice } from '@baton/console/web'
 import { withCode } from './advice.ts'
 import { element } from './dom.ts'
+import { describeHindrance } from './hindrance.ts'
 import { findMove, isOverdue, type Move } from './move.ts'
 import { sentence } from './words.ts'
 
@@ -88,21 +89,6 @@ function summarizeMove(status: NameserviceStatus, move: Move): Omit<Summary, 'na
       ? ['a planned switchover is under way', 'clients wait while the active role moves']
       : [`${to} is active`, `the planned switchover from ${from} is ending`]
   return { tone, says, more: joinSentences(next, concerns) }
-}
-
-/** Says what keeps the controllers from making a NameNode active, if they wait on purpose. */
-function describeHindrance({ nameNodes, findings }: NameserviceStatus): string {
-  const reports = nameNodes.flatMap(({ controller }) => controller?.report ?? [])
-  // A failover that has begun before a pause continues.
-  if (reports.some(({ fencing, transition }) => fencing ?? transition)) return ''
-  if (reports.some(({ failure }) => failure?.kind === 'missingEdits')) {
-    return 'no NameNode is made active while the JournalNodes lack committed edits'
-  }
-  // Hadoop's controller, for example, fails over in spite of a pause.
-  if (findings.some(({ rule }) => rule === 'pause-unknown')) return ''
-  // A pause is an error only if it leaves no NameNode that could take over.
-  const isPaused = findings.some(({ rule, severity }) => rule === 'paused' && severity === 'error')
-  return isPaused ? 'no failover will come before the pause ends' : ''
 }
 
 function doClientsFail(findings: readonly Finding[]): boolean {

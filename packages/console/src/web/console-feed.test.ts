@@ -144,3 +144,16 @@ test.each([
     )
   },
 )
+
+test('a lasting problem does not make every status wait for a slow history', () =>
+  withFeed(
+    10,
+    async ({ feed, sleep }) => {
+      const one = viewer()
+      feed.join(one)
+      await sleep(5_100)
+      expect(numbersIn(one).at(-1)).toBe('6')
+    },
+    () => 'standby',
+    (_, sleep) => sleep(60_000),
+  ))

@@ -128,7 +128,7 @@ export class ConsoleFeed {
       const nameservices = await this.#source.poll()
       // Only the history says whether a switchover was planned. If the status arrived first, the
       // page would show a failure for a moment. A read that is under way may have begun too early.
-      if (nameservices.some(mayBeSwitchingOver)) {
+      if (nameservices.some((one, at) => mayBeginSwitchover(one, this.#statuses[at]))) {
         const newest = this.#readHistory().then(() => this.#readHistory())
         await within(this.#clock, HISTORY_WAIT_MS, newest)
       }
@@ -161,6 +161,19 @@ export class ConsoleFeed {
     this.#sentAt = this.#clock.now()
     for (const viewer of this.#viewers) viewer.show(message, text)
   }
+}
+
+/** A lasting problem is no sign of a new switchover, so only a status that has changed has to wait. */
+function mayBeginSwitchover(
+  status: NameserviceStatus,
+  shown: NameserviceStatus | undefined,
+): boolean {
+  const outline = ({ nameNodes, findings }: NameserviceStatus): string =>
+    JSON.stringify([
+      nameNodes.map(({ state }) => state),
+      findings.map(({ rule, about }) => [rule, about]),
+    ])
+  return mayBeSwitchingOver(status) && (shown === undefined || outline(shown) !== outline(status))
 }
 
 /** True if every NameNode answers or is in a transition, and the roles seem to be out of order. */

@@ -161,3 +161,34 @@ test('the advice on a stall and on another cluster names its nameservice', () =>
     'run `baton retry -ns far`',
   ])
 })
+
+test('a handover may be planned if the old controller has left neither events nor a breadcrumb', () => {
+  const waits = [20, 'nn2', 'lockHeldByOther']
+  const [locked, clean] = [FENCED[2], [5160, 'nn2', 'breadcrumbRead', { own: false }]]
+  const mayBePlanned = (...rows) => historyFrom([...NN1_ACTIVE, ...rows]).failovers[0].mayBePlanned
+  expect(mayBePlanned(waits, locked, clean)).toBe(true)
+  expect(mayBePlanned(waits, locked, FENCED[3]), 'the controller died').toBe(false)
+  expect(mayBePlanned(waits, FENCED[1], locked, clean), 'the NameNode died').toBe(false)
+  const restart = [5000, 'nn2', 'controllerStarted']
+  expect(mayBePlanned(waits, restart, locked, clean), 'nobody waited for the lock').toBe(false)
+})
+
+test('a switchover whose target dies names that target, and not the old NameNode', () => {
+  const [last] = historyFrom([
+    ...NN1_ACTIVE,
+    [5000, 'nn2', 'gracefulFailoverRequested', { caller: 'hdfs', reason: 'new disks\nin rack 4' }],
+    [5010, 'nn1', 'standbyStarted'],
+    [5020, 'nn1', 'standbyEnded', { ok: true }],
+    [5030, 'nn1', 'electionLeft'],
+    [5040, 'nn2', 'lockAcquired'],
+    [5050, 'nn2', 'gracefulFailoverEnded', { ok: false, cause: 'It became unhealthy.' }],
+    [5060, 'nn1', 'lockAcquired'],
+    [5070, 'nn1', 'activationEnded', { outcome: 'active' }],
+    [5071, 'nn1', 'failoverEnded', { ok: true, steps: [] }],
+  ]).failovers
+  expect(last).toMatchObject({ hasSteppedDown: true, target: { id: 'nn2', lockedAtMs: 5040 } })
+  expect(last.text).toContain(
+    '(new disks in rack 4), which failed: It became unhealthy. No NameNode',
+  )
+  expect(last.steps[0].what).toContain('new disks\nin rack 4')
+})

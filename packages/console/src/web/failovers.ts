@@ -97,6 +97,15 @@ export interface Failover {
   readonly actions: readonly AutomaticAction[]
   /** True for a requested handover of the role that has needed no fencing and has not failed. */
   readonly isPlanned: boolean
+  /**
+   * True if the old controller has released the role cleanly, but its events are missing. A controller
+   * that hands over as it stops may exit before anybody has fetched them.
+   */
+  readonly mayBePlanned: boolean
+  /** True if the old NameNode has stepped down on request, so that a later failure is not its own. */
+  readonly hasSteppedDown: boolean
+  /** The NameNode that was asked to take over, or else the first whose controller got the lock. */
+  readonly target: { readonly id: string; readonly lockedAtMs: number | null } | null
   /** The number of failed attempts to make a NameNode active. */
   readonly failedCount: number
   readonly isOver: boolean
@@ -156,7 +165,7 @@ export function buildConsoleHistory(
   })
   const periods = toActivePeriods(changes)
   const others = events.filter(({ nameserviceId }) => !Object.hasOwn(nodes, nameserviceId))
-  const failovers = newest.map(toFailover)
+  const failovers = newest.map(change => toFailover(change, events))
   const allStalls = listStalls(events)
   const stalls = allStalls.slice(-STALLS_MAX).toReversed()
   const omit = (nameservice: string, what: string): Gap => {
@@ -225,7 +234,7 @@ function summarizeOtherClusters(
   }))
 }
 
-function toFailover(change: RoleChange): Failover {
+function toFailover(change: RoleChange, allEvents: readonly ControllerEvent[]): Failover {
   const { nameserviceId, at, from = null, to = null, endedAt, events } = change
   const { why, fencedBy = null, failedCount, actions } = change
   const isSmooth = failedCount === 0 && actions.length === 0 && !events.some(isTrouble)
@@ -242,6 +251,11 @@ function toFailover(change: RoleChange): Failover {
     clientWait: describeClientWait(change) ?? null,
     actions,
     isPlanned: isSmooth && isRequestedFirst(events),
+    mayBePlanned: isSmooth && isReleasedUnheard(change, allEvents),
+    hasSteppedDown:
+      isRequestedFirst(events) &&
+      events.some(one => one.kind === 'standbyEnded' && one.namenodeId === from && one.ok),
+    target: findTarget(events),
     failedCount,
     isOver: to !== null || endedAt !== undefined,
     outage: toOutage(change),
@@ -273,6 +287,37 @@ function isRequest(event: ControllerEvent): boolean {
   // The events of the old controller may arrive before those of the one that got the request.
   if (event.kind === 'cedeRequested') return event.periodMs > 0
   return event.kind === 'gracefulFailoverRequested'
+}
+
+/** The events that show whether a controller waits for the lock of another. */
+const LOCK_EVENTS: ReadonlySet<ControllerEvent['kind']> = new Set([
+  'lockHeldByOther',
+  'lockAcquired',
+  'electionLeft',
+  'controllerStarted',
+])
+
+/** A controller that dies, or whose NameNode may still be active, leaves its breadcrumb behind. */
+function isReleasedUnheard({ from, events }: RoleChange, all: readonly ControllerEvent[]): boolean {
+  const [first] = events
+  if (first?.kind !== 'lockAcquired' || events.some(one => one.namenodeId === from)) return false
+  if (events.some(one => one.kind === 'breadcrumbRead' && one.names !== undefined)) return false
+  const before = all.findLast(
+    ({ at, kind, nameserviceId, namenodeId }) =>
+      at < first.at &&
+      LOCK_EVENTS.has(kind) &&
+      namenodeId === first.namenodeId &&
+      nameserviceId === first.nameserviceId,
+  )
+  return before?.kind === 'lockHeldByOther'
+}
+
+function findTarget(events: readonly ControllerEvent[]): Failover['target'] {
+  const locks = events.filter(({ kind }) => kind === 'lockAcquired')
+  const first = events.find(({ kind }) => kind === 'gracefulFailoverRequested') ?? locks[0]
+  if (first === undefined) return null
+  const id = first.namenodeId
+  return { id, lockedAtMs: locks.find(({ namenodeId }) => namenodeId === id)?.at ?? null }
 }
 
 function toOutage({ withoutActive }: RoleChange): Outage | null {

@@ -188,24 +188,77 @@ test('a planned switchover hides no other problem, and is an alarm if it takes t
 })
 
 test('a planned switchover is an alarm as soon as it cannot succeed', async () => {
-  const running = failover({ atMs: 1_000, to: null, isOver: false, isPlanned: true })
+  const target = { id: 'nn2', lockedAtMs: 1_000 }
+  const running = failover({ atMs: 1_000, to: null, isOver: false, isPlanned: true, target })
   const withTarget = more => {
-    const status = hostLost()
-    return { ...status, nameNodes: [status.nameNodes[0], { ...status.nameNodes[1], ...more }] }
+    const [old, next] = hostLost().nameNodes
+    return { ...hostLost(), nameNodes: [old, { ...next, ...more }, { ...next, id: 'nn3' }] }
+  }
+  const activating = txid => {
+    const report = { transition: { to: 'active', txid } }
+    return withTarget({
+      state: null,
+      controller: { ...hostLost().nameNodes[1].controller, report },
+    })
   }
   const down = { ...hostLost().findings[0], rule: 'coordination-down' }
   let status
-  const poll = async () => [{ ...(status ?? hostLost()), atMs: running.atMs }]
+  const poll = async () => [{ ...(status ?? activating(40)), atMs: running.atMs + 7_000 }]
   const page = await openWith([hostLost()], [running], [], poll)
+  await page.locator('.part.well', { hasText: 'nn2 takes over' }).waitFor()
   for (const broken of [
     withTarget({ state: null, refusesConnections: true }),
     withTarget({ controller: hostLost().nameNodes[0].controller }),
-    { ...hostLost(), findings: [down] },
+    activating(null),
+    { ...withTarget({}), findings: [down] },
+    { ...withTarget({}), findings: [{ ...down, rule: 'paused' }] },
   ]) {
     status = undefined
     await page.locator('.verdict.wary', { hasText: 'planned switchover' }).waitFor()
     status = broken
     await page.locator('.verdict.alarm', { hasText: 'NO NameNode' }).waitFor()
+  }
+  await page.close()
+})
+
+test('a handover without events of the old controller is planned only if the old NameNode is standby', async () => {
+  const status = hostLost()
+  const running = failover({ atMs: status.atMs, to: null, isOver: false, mayBePlanned: true })
+  const page = await openWith([status], [running])
+  await page.locator('.failovers li').waitFor()
+  expect(await page.locator('.verdict.alarm').count()).toBe(1)
+  status.nameNodes[0].state = 'standby'
+  await page.locator('.verdict.wary', { hasText: 'A planned switchover is under way' }).waitFor()
+  await page.close()
+})
+
+test('if the target of a switchover fails, its box says so, and not that of the old NameNode', async () => {
+  const status = hostLost()
+  status.verdict = { outcome: 'ready', severity: null, serving: 'nn1 is active' }
+  status.nameNodes[0].state = 'active'
+  const failed = { atMs: status.atMs, to: null, isOver: false, hasSteppedDown: true }
+  const page = await openWith([status], [failover({ ...failed, target: { id: 'nn2' } })])
+  await page.locator('.part.missing', { hasText: 'nn2 has not taken over' }).waitFor()
+  expect(await page.locator('.part.well', { hasText: 'nn1 stepped down' }).count()).toBe(1)
+  await page.close()
+})
+
+test('the first remedy names a step, and all lines of a long finding stay in one column', async () => {
+  const status = hostLost()
+  status.findings.unshift({
+    ...{ rule: 'no-active', severity: 'critical', about: 'prod', why: 'none is active' },
+    ...{ remedy: 'correct the problems below', refersToOthers: true, never: 'force it' },
+    facts: ['one', 'two'].map(text => ({ about: 'nn1', subjects: [], text })),
+  })
+  const page = await openWith([status], [])
+  await page.locator('.first .remedy', { hasText: 'check the power' }).waitFor()
+  expect(await page.locator('.first .never').textContent()).toBe('Never: force it')
+  for (const width of [360, 1280]) {
+    await page.setViewportSize({ width, height: 900 })
+    const edges = await page
+      .locator('.findings .critical > .about ~ *')
+      .evaluateAll(lines => lines.map(line => line.getBoundingClientRect().left))
+    expect(edges).toEqual(Array(5).fill(edges[0]))
   }
   await page.close()
 })
@@ -322,7 +375,7 @@ function hostLost() {
 const failover = more => ({
   ...{ nameservice: 'ns', atMs: 0, from: 'nn1', to: 'nn2', text: '', why: 'it died' },
   ...{ fencing: null, actions: [], isPlanned: false, failedCount: 0, isOver: true, outage: null },
-  ...{ phases: [], steps: [], omittedCount: 0 },
+  ...{ phases: [], steps: [], omittedCount: 0, target: null },
   ...more,
 })
 

@@ -66,6 +66,17 @@ test('twenty switchovers cause no alarm', async () => {
   expect(headers.join()).toContain('A planned switchover is under way')
 })
 
+test('a controller that hands over as it stops causes no alarm', async () => {
+  const active = await rig.untilSettled()
+  const controller = rig.controller(active)
+  controller.signal('SIGUSR2')
+  await controller.exited
+  await page.locator('.verdict', { hasText: `${otherThan(active)} is active` }).waitFor()
+  rig.startController(active)
+  await page.locator('.verdict.calm', { hasText: `${active} can take over` }).waitFor()
+  expect((await takeHeaders()).filter(text => text.startsWith('verdict alarm'))).toEqual([])
+})
+
 test('an outage during a pause promises no failover, shows its remedy at once, and blames the pause', async () => {
   const active = await rig.untilSettled()
   await baton('pause', '--reason', 'new disks\nin rack 4')

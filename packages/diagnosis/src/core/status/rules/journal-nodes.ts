@@ -392,7 +392,10 @@ function adviseOnFullDisks(addresses: readonly string[]): string {
 }
 
 /** The active NameNode cannot be kept, because it has to write an edit to begin a new segment. */
-function adviseNewWriter(view: View, active: NameNodeFacts): Pick<Found, 'remedy' | 'refersToOthers'> {
+function adviseNewWriter(
+  view: View,
+  active: NameNodeFacts,
+): Pick<Found, 'remedy' | 'refersToOthers'> {
   const { candidates, election } = view
   const [next] = candidates
   if (view.active.length > 1) return { remedy: 'check again when only one NameNode is active' }

@@ -22,9 +22,10 @@ export const PAUSE_RULES = defineRules([
         why: `${pausedUntil(pause)}. ${describeEffectOfPause(pause.namenodeId)}`,
         ...(adviseOnSafeModePause(view, [pause]) ?? {
           // The finding about such an outage says when to end the pause.
-          remedy: isPlainOutage(view) && isFailoverPaused(view)
-            ? 'follow the advice above. No failover happens before this pause ends'
-            : `once the work is done: ${batonCmdOnOne('resume')}`,
+          remedy:
+            isPlainOutage(view) && isFailoverPaused(view)
+              ? 'follow the advice above. No failover happens before this pause ends'
+              : `once the work is done: ${batonCmdOnOne('resume')}`,
         }),
         gist:
           pause.namenodeId === undefined ? 'failovers are paused' : `${pause.namenodeId} is paused`,
