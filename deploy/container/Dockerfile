@@ -12,7 +12,7 @@ ARG TARGETARCH
 # The package is copied, because Podman's cache does not notice that a mounted file has changed.
 COPY baton-ha_${VERSION}_${TARGETARCH}.deb /packages/
 
-# A controller can see its NameNode's process only if both run as the same user. The manifests run
+# A controller can see its NameNode's process only if both run as the same user. The chart runs
 # both as user 1000. Kerberos needs the system's library.
 RUN groupadd --gid 1000 hadoop \
  && useradd --uid 1000 --gid hadoop --home-dir /var/lib/hadoop --shell /usr/sbin/nologin hadoop \

@@ -1,188 +1,381 @@
-/** Checks the Kubernetes manifests without a cluster. `test/installation/peers/kubernetes` runs them. */
-import { readFileSync } from 'node:fs'
+/** Checks the chart without a cluster. `test/installation/peers/kubernetes` runs it. */
+import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
 import { Configuration } from '@baton/hadoop'
 import { createNodeRuntime } from '@baton/runtime/node'
 import { parseZooCfg, withMyId } from '@baton/server'
 import { Ajv } from 'ajv'
-import { globSync } from 'tinyglobby'
-import { expect, test } from 'vitest'
-import { parse, parseAllDocuments } from 'yaml'
+import { afterAll, expect, test } from 'vitest'
+import { parse } from 'yaml'
 import { clientSettings } from '../../packages/diagnosis/src/client-config/client-settings.ts'
 import { unknownKeyWarnings } from '../../packages/diagnosis/src/core/known-keys.ts'
-import { ROOT } from '../support/paths.ts'
+import { mustRun } from '../support/child.ts'
+import { ROOT, temporaryDirectory } from '../support/paths.ts'
+import { CHART, find, IMAGE, parseObjects, readOldManifest, render } from './chart.ts'
+import { helmProgram } from './helm.ts'
 
-const MANIFESTS = join(ROOT, 'deploy/container/kubernetes')
 /**
- * The kinds that the manifests use and the definitions that they refer to, without descriptions,
- * from the strict schemas of the Kubernetes API in the PyPI package `kubernetes-validate`.
+ * The kinds that the chart uses and the definitions that they refer to, without descriptions, from
+ * the strict schemas of the Kubernetes API in the PyPI package `kubernetes-validate`.
  */
 const SCHEMA = readFileSync(new URL('gen/kubernetes-schema.json', import.meta.url), 'utf8')
+const KERBEROS = { enabled: true, realm: 'EXAMPLE.COM', kdcs: ['kdc.example.com'] }
+const EVERYTHING = {
+  namePrefix: 'lake-',
+  nameservice: 'lake',
+  common: { storageClass: 'fast', nodeSelector: { disk: 'ssd' }, podAnnotations: { a: 'b' } },
+  namenode: { replicas: 3, busy: true },
+  journalnode: { replicas: 5 },
+  server: { replicas: 5 },
+  datanode: { nodeSelector: { disk: 'large' } },
+  kerberos: KERBEROS,
+  tls: { secret: 'tls' },
+  backup: { claim: 'backups' },
+  monitoring: { podMonitor: true, prometheusRule: true },
+  ...Object.fromEntries(
+    ['fencing', 'httpfs', 'console', 'prometheus', 'racks', 'rolloutPolicy'].map(name => [
+      name,
+      { enabled: true },
+    ]),
+  ),
+}
 
-const textOf = (file: string): string => readFileSync(join(MANIFESTS, file), 'utf8')
-const KERBEROS = 'components/kerberos'
-const FENCING_PATCH = 'components/fencing/namenode.yaml'
-const read = (file: string) => parseAllDocuments(textOf(file)).map(document => document.toJS())
-const objects = globSync('**/*.yaml', {
-  cwd: MANIFESTS,
-  ignore: ['**/kustomization.yaml', KERBEROS, FENCING_PATCH],
-}).flatMap(read)
-const patches = parse(textOf(`${KERBEROS}/kustomization.yaml`)).patches.flatMap(({ path }) =>
-  read(`${KERBEROS}/${path}`),
-)
-const containersOf = ({ spec }) => [
-  ...(spec?.template?.spec.initContainers ?? []),
-  ...(spec?.template?.spec.containers ?? []),
+const scratch = temporaryDirectory('chart')
+afterAll(scratch.remove)
+const [plain, complete] = await Promise.all([render(), render(EVERYTHING)])
+const INSTALLATIONS = [
+  { objects: plain, prefix: '', nameservice: 'mycluster' },
+  { objects: complete, prefix: 'lake-', nameservice: 'lake' },
+]
+
+const podOf = ({ kind, spec }) =>
+  kind === 'Pod' ? spec : (spec?.jobTemplate?.spec ?? spec)?.template?.spec
+const containersOf = object => [
+  ...(podOf(object)?.initContainers ?? []),
+  ...(podOf(object)?.containers ?? []),
 ]
 const variablesOf = ({ env = [] }) => Object.fromEntries(env.map(one => [one.name, one.value]))
-const find = (kind: string, name: string) =>
-  objects.find(object => object.kind === kind && object.metadata.name === name)
+
+/** Returns the files that the pods of a StatefulSet read. */
+function filesOf(objects, name: string): Record<string, string> {
+  const [{ configMap }] = podOf(find(objects, 'StatefulSet', name)).volumes
+  return find(objects, 'ConfigMap', configMap.name).data
+}
 
 /** Returns the names of a StatefulSet's pods, and checks that a Service leads to each of them. */
-function hostsOf(name: string): readonly string[] {
-  const { replicas, ordinals, template } = find('StatefulSet', name).spec
-  const { containers, initContainers = [] } = template.spec
-  const ports = [...containers, ...initContainers].flatMap(container => container.ports ?? [])
-  return Array.from({ length: replicas }, (_, at) => {
-    const pod = `${name}-${(ordinals?.start ?? 0) + at}`
-    expect(find('Service', pod)?.spec).toEqual({
+function hostsOf(objects, name: string): readonly string[] {
+  const set = find(objects, 'StatefulSet', name)
+  const ports = containersOf(set).flatMap(container => container.ports ?? [])
+  return Array.from({ length: set.spec.replicas }, (_, at) => {
+    const pod = `${name}-${(set.spec.ordinals?.start ?? 0) + at}`
+    expect(find(objects, 'Service', pod)?.spec).toEqual({
       selector: { 'statefulset.kubernetes.io/pod-name': pod },
       publishNotReadyAddresses: true,
-      ports: ports.map(port => ({ name: port.name, port: port.containerPort })),
+      ports: expect.arrayContaining(
+        ports.map(one => ({ name: one.name, port: one.containerPort })),
+      ),
     })
     return pod
   })
 }
 
-async function readSite(folder: string): Promise<Configuration> {
+function writeFiles(files: Record<string, string>): string {
+  const directory = mkdtempSync(join(scratch.path, 'files-'))
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(directory, name), text)
+  return directory
+}
+
+async function readSite(files: Record<string, string>, POD_NAME = ''): Promise<Configuration> {
   const warnings: string[] = []
   const conf = await Configuration.load({
-    directory: join(MANIFESTS, folder),
+    directory: writeFiles(files),
     disk: createNodeRuntime().disk,
-    env: { POD_NAME: 'namenode-0' },
+    env: { POD_NAME },
     warn: text => warnings.push(text),
   })
   expect([...warnings, ...unknownKeyWarnings(conf)]).toEqual([])
   return conf
 }
 
-test('each object in the Kubernetes manifests is valid according to the Kubernetes schema', () => {
+test('helm lint accepts the chart', async () => {
+  await mustRun([await helmProgram(), 'lint', '--strict', CHART, `--set=images.baton=${IMAGE}`])
+})
+
+test('the chart has the version of this release', () => {
+  const { version } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'))
+  const chart = parse(readFileSync(join(CHART, 'Chart.yaml'), 'utf8'))
+  expect(chart).toMatchObject({ version, appVersion: version })
+})
+
+test('each object is valid according to the Kubernetes schema', () => {
   const ajv = new Ajv({ strict: false, allErrors: true, validateFormats: false })
   const schema = JSON.parse(SCHEMA) as { $defs: Record<string, unknown> }
   ajv.addSchema(schema, 'kubernetes')
-  // A patch lacks only the fields that its object already has.
-  const completed = [...patches, ...read(FENCING_PATCH)].map(patch => ({
-    ...patch,
-    spec: { ...find(patch.kind, patch.metadata.name).spec, ...patch.spec },
-  }))
-  for (const object of [...objects, ...completed]) {
+  for (const object of [...plain, ...complete]) {
+    if (object.apiVersion.startsWith('monitoring.coreos.com/')) continue
     const name = Object.keys(schema.$defs).find(key => key.endsWith(`.${object.kind}`))
     ajv.validate(`kubernetes#/$defs/${name}`, object)
     expect(ajv.errors ?? [], `${object.kind} ${object.metadata.name}`).toEqual([])
   }
 })
 
-test('a Service and a disruption budget select the pods of each StatefulSet', () => {
-  for (const { metadata, spec } of objects.filter(({ kind }) => kind === 'StatefulSet')) {
-    const { labels } = spec.template.metadata
-    expect(find('Service', spec.serviceName).spec.selector).toEqual(labels)
-    expect(find('PodDisruptionBudget', metadata.name).spec.selector.matchLabels).toEqual(labels)
+test('every container passes a ResourceQuota and the level restricted, and has its volumes', () => {
+  for (const object of [...plain, ...complete].filter(podOf)) {
+    const { securityContext, volumes } = podOf(object)
+    expect(securityContext).toMatchObject({
+      runAsNonRoot: true,
+      seccompProfile: { type: 'RuntimeDefault' },
+    })
+    const claims = object.spec.volumeClaimTemplates ?? []
+    const names = [...volumes, ...claims.map(claim => claim.metadata)].map(({ name }) => name)
+    for (const container of containersOf(object)) {
+      expect(container, container.name).toMatchObject({
+        resources: { requests: { cpu: expect.any(String), memory: expect.any(String) } },
+        securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] } },
+      })
+      expect(names).toEqual(expect.arrayContaining(container.volumeMounts.map(({ name }) => name)))
+    }
   }
 })
 
-test('each Kubernetes pod of a server finds its own server.N line in zoo.cfg by its pod number', () => {
-  const zooCfg = parseZooCfg(textOf('zoo.cfg'), 'zoo.cfg')
-  const servers = [...(zooCfg.quorum?.verifier.servers.values() ?? [])]
-  expect(servers.map(({ quorumAddress }) => quorumAddress.host)).toEqual(hostsOf('baton-server'))
-  for (const { sid, quorumAddress } of servers) {
-    expect(quorumAddress.host).toBe(`baton-server-${sid}`)
-    expect(withMyId(zooCfg, sid).warnings).toEqual([])
-  }
-})
-
-test('the Hadoop site files in the Kubernetes manifests name the Services of the pods', async () => {
-  const conf = await readSite('.')
-  const list = (hosts: readonly string[], port: number, by: string): string =>
-    hosts.map(host => `${host}:${port}`).join(by)
-  expect(conf.get('ha.zookeeper.quorum')).toBe(list(hostsOf('baton-server'), 2181, ','))
-  const journal = list(hostsOf('baton-journalnode'), 8485, ';')
-  expect(conf.get('dfs.namenode.shared.edits.dir')).toBe(`qjournal://${journal}/mycluster`)
-  const ids = (conf.get('dfs.ha.namenodes.mycluster') ?? '').split(',')
-  expect(ids).toContain(conf.get('dfs.ha.namenode.id'))
-  const addresses = ids.map(id => conf.get(`dfs.namenode.rpc-address.mycluster.${id}`))
-  expect(addresses.join()).toBe(list(hostsOf('namenode'), 8020, ','))
-})
-
-test('the ConfigMap for clients has the settings of baton client-config', async () => {
-  const client = await readSite('client')
-  const groups = clientSettings(await readSite('.'), 'mycluster', undefined)
-  for (const { key, value } of groups.flatMap(({ settings }) => settings)) {
-    expect(client.get(key), key).toBe(value.replace(':8020', '.hdfs.svc:8020'))
-  }
-})
-
-test("Hadoop's containers have the version of the tests, and do not depend on the name of user 1000", () => {
-  const { images } = parse(textOf('kustomization.yaml'))
+test("every pod runs the chosen image of Baton, or Hadoop's with the version of the tests", () => {
   const pom = readFileSync(join(ROOT, 'test/real/peers/maven/hadoop.xml'), 'utf8')
-  const [, version] = /<hadoop.version>(.+)</.exec(pom)
-  expect(images).toContainEqual({ name: 'apache/hadoop', newTag: version })
-  const containers = objects.flatMap(containersOf).filter(({ image }) => image === 'apache/hadoop')
-  const users = containers.map(one => [one.name, variablesOf(one).HADOOP_USER_NAME])
-  expect(Object.fromEntries(users)).toEqual({
-    format: 'hadoop',
-    namenode: 'hadoop',
-    datanode: 'hadoop',
-  })
+  const hadoop = `apache/hadoop:${/<hadoop.version>(.+)</.exec(pom)[1]}`
+  const containers = complete.flatMap(containersOf)
+  expect(new Set(containers.map(({ image }) => image))).toEqual(
+    new Set([IMAGE, hadoop, 'prom/prometheus:v3.5.0']),
+  )
+  // The name of user 1000 differs between Hadoop's images.
+  for (const container of containers.filter(({ image }) => image === hadoop)) {
+    expect(variablesOf(container).HADOOP_USER_NAME).toBe('hadoop')
+  }
 })
 
 test.each(['namenode', 'datanode'])('the heap of a %s leaves room in its memory request', name => {
-  const container = containersOf(find('StatefulSet', name)).at(-1)
+  const [container] = podOf(find(plain, 'StatefulSet', name)).containers
   const [, heapMiB] = /^(\d+)m$/.exec(variablesOf(container).HADOOP_HEAPSIZE_MAX)
   const [, requestGiB] = /^(\d+)Gi$/.exec(container.resources.requests.memory)
   expect(Number(heapMiB)).toBeLessThanOrEqual(0.75 * 1024 * requestGiB)
 })
 
-test('the component kerberos gives each container of Baton and Hadoop its files, and keeps their order', () => {
-  const isOurs = ({ image }) => ['baton-ha', 'apache/hadoop'].includes(image)
-  for (const object of objects.filter(one => containersOf(one).some(isOurs))) {
-    const patched = containersOf(patches.find(one => one.metadata.name === object.metadata.name))
-    expect(patched.map(({ name }) => name)).toEqual(containersOf(object).map(({ name }) => name))
-    for (const { volumeMounts } of patched) {
-      const paths = volumeMounts.map(({ mountPath }) => mountPath)
-      expect(paths).toEqual(['/etc/keytabs', '/etc/kerberos', '/etc/krb5.conf'])
-    }
+test('a role takes the common values, and its own value wins', () => {
+  const [nameNode, dataNode] = ['lake-namenode', 'lake-datanode'].map(name =>
+    find(complete, 'StatefulSet', name),
+  )
+  expect(podOf(nameNode).nodeSelector).toEqual({ disk: 'ssd' })
+  expect(podOf(dataNode).nodeSelector).toEqual({ disk: 'large' })
+  expect(dataNode.spec.volumeClaimTemplates[0].spec.storageClassName).toBe('fast')
+})
+
+test('a name prefix begins the name of every object', () => {
+  const names = complete.map(({ metadata }) => metadata.name)
+  expect(names.filter(name => !/^(hdfs\.)?lake-/.test(name))).toEqual([])
+})
+
+test.for(INSTALLATIONS)('each server of $nameservice finds its line in zoo.cfg', one => {
+  const name = `${one.prefix}baton-server`
+  const zooCfg = parseZooCfg(filesOf(one.objects, name)['zoo.cfg'], 'zoo.cfg')
+  const servers = [...(zooCfg.quorum?.verifier.servers.values() ?? [])]
+  expect(servers.map(({ quorumAddress }) => quorumAddress.host)).toEqual(hostsOf(one.objects, name))
+  for (const { sid, quorumAddress } of servers) {
+    expect(quorumAddress.host).toBe(`${name}-${sid}`)
+    if (one.objects === plain) expect(withMyId(zooCfg, sid).warnings).toEqual([])
   }
+})
+
+test.for(INSTALLATIONS)(
+  'the site files of $nameservice name the Services of the pods',
+  async one => {
+    const { objects, prefix, nameservice } = one
+    const conf = await readSite(filesOf(objects, `${prefix}namenode`), `${prefix}namenode-0`)
+    const list = (name: string, port: number, by: string): string =>
+      hostsOf(objects, prefix + name)
+        .map(host => `${host}:${port}`)
+        .join(by)
+    expect(conf.get('ha.zookeeper.quorum')).toBe(list('baton-server', 2181, ','))
+    const journal = `qjournal://${list('baton-journalnode', 8485, ';')}/${nameservice}`
+    expect(conf.get('dfs.namenode.shared.edits.dir')).toBe(journal)
+    const ids = (conf.get(`dfs.ha.namenodes.${nameservice}`) ?? '').split(',')
+    expect(ids).toContain(conf.get('dfs.ha.namenode.id'))
+    const addresses = ids.map(id => conf.get(`dfs.namenode.rpc-address.${nameservice}.${id}`))
+    expect(addresses.join()).toBe(list('namenode', 8020, ','))
+  },
+)
+
+test.for(INSTALLATIONS)(
+  'the clients of $nameservice get what baton client-config prints',
+  async one => {
+    const client = await readSite(find(one.objects, 'ConfigMap', `${one.prefix}hdfs-client`).data)
+    const nameNode = await readSite(filesOf(one.objects, `${one.prefix}namenode`))
+    const groups = clientSettings(nameNode, one.nameservice, undefined)
+    for (const { key, value } of groups.flatMap(({ settings }) => settings)) {
+      expect(client.get(key), key).toBe(value.replace(':8020', '.hdfs.svc:8020'))
+    }
+  },
+)
+
+test("a user's keys reach the site files as they were written", async () => {
+  const keys = { 'dfs.blocksize': 268_435_456, 'a.text': '<b> & "{{ c }}"\n#d', 'a.flag': true }
+  const objects = await render({
+    common: { hdfsSite: keys },
+    namenode: { hdfsSite: { 'a.flag': false } },
+  })
+  const conf = await readSite(filesOf(objects, 'namenode'))
+  expect(Object.keys(keys).map(key => conf.get(key))).toEqual([
+    '268435456',
+    keys['a.text'],
+    'false',
+  ])
+})
+
+test.for([
+  [{ namenode: { hdfsSite: { 'dfs.namenode.handler.count': 20 } } }, ['namenode']],
+  [{ datanode: { coreSite: { 'io.file.buffer.size': 8192 } } }, ['datanode']],
+  [{ journalnode: { env: { TZ: 'UTC' } } }, ['baton-journalnode']],
+  [{ server: { zooCfg: { maxClientCnxns: 200 } } }, ['baton-server']],
+  [{ common: { coreSite: { a: 'b' } } }, ['baton-journalnode', 'datanode', 'namenode']],
+  [{ images: { baton: 'other/baton:2' } }, ['baton-journalnode', 'baton-server', 'namenode']],
+  [{ fencing: { enabled: true } }, ['namenode']],
+  [{ datanode: { replicas: 5 }, backup: { claim: 'b' }, console: { enabled: true } }, []],
+] as const)('the change %j restarts the pods of %j', async ([values, restarted]) => {
+  const changed = (await render(values)).filter(
+    ({ kind, metadata, spec }) =>
+      kind === 'StatefulSet' &&
+      !isDeepStrictEqual(spec.template, find(plain, kind, metadata.name).spec.template),
+  )
+  expect(changed.map(({ metadata }) => metadata.name).sort()).toEqual(restarted)
+})
+
+test.for([
+  [{ images: {} }, 'Set images.baton'],
+  [{ images: { baton: IMAGE, hadoop: 'apache/hadoop' } }, '/images/hadoop'],
+  [{ namenode: { replica: 3 } }, "'replica' not allowed"],
+  [{ journalnode: { replicas: 4 } }, 'must be one of 3, 5'],
+  [{ nameservice: 'my_cluster' }, '/nameservice'],
+  [{ common: { hdfsSite: { dfs: { replication: 2 } } } }, '/common/hdfsSite/dfs'],
+  [{ namenode: { hdfsSite: { 'dfs.namenode.name.dir': '/tmp' } } }, 'Remove dfs.namenode.name.dir'],
+  [{ kerberos: { enabled: true } }, 'needs kerberos.realm'],
+  [{ httpfs: { enabled: true }, kerberos: KERBEROS }, 'HttpFS needs'],
+  [{ stop: ['journalnode'] }, 'Add namenode to stop'],
+] as const)('the mistake %j is refused', ([values, text]) =>
+  expect(render(values)).rejects.toThrow(text),
+)
+
+test('the objects of release 0.12.0 keep their names, their selectors and their volumes', async () => {
+  const files = ['addresses', 'server', 'journalnode', 'namenode', 'components/datanodes/datanode']
+  const texts = await Promise.all(files.map(file => readOldManifest(`${file}.yaml`)))
+  const mountsOfData = set =>
+    containersOf(set).flatMap(({ name, volumeMounts }) =>
+      volumeMounts.filter(mount => mount.name === 'data').map(mount => [name, mount.mountPath]),
+    )
+  for (const old of texts.flatMap(parseObjects)) {
+    const now = find(plain, old.kind, old.metadata.name)
+    const { template, ports = [], ...fixed } = old.spec
+    expect(now.spec).toMatchObject(fixed)
+    expect(new Set(now.spec.ports)).toEqual(new Set(ports))
+    expect(now.spec.template?.metadata).toEqual(template?.metadata)
+    expect(mountsOfData(now)).toEqual(mountsOfData(old))
+  }
+})
+
+test('every key of release 0.12.0 keeps its value for the roles that get it', async () => {
+  const site = async (name: string) => [name, await readOldManifest(name)]
+  const old = Object.fromEntries(await Promise.all(['core-site.xml', 'hdfs-site.xml'].map(site)))
+  const before = await readSite(old, 'namenode-0')
+  const roles = ['namenode', 'baton-journalnode', 'datanode']
+  const now = await Promise.all(roles.map(name => readSite(filesOf(plain, name), 'namenode-0')))
+  for (const [, key] of Object.values(old)
+    .join()
+    .matchAll(/<name>(.+)</g)) {
+    const values = now.filter(conf => conf.has(key)).map(conf => conf.get(key))
+    expect(values, key).toContain(before.get(key))
+  }
+  const lines = (text: string) => new Set(text.match(/^[^#\n].*/gm))
+  expect(lines(filesOf(plain, 'baton-server')['zoo.cfg'])).toEqual(
+    lines(await readOldManifest('zoo.cfg')),
+  )
 })
 
 test("each pod's keytab begins with its configured principal, and has a web principal for each Service", async () => {
-  const conf = await readSite(KERBEROS)
-  const lines = [...textOf(`${KERBEROS}/create-keytabs.sh`).matchAll(/^keytab (\w+) (.+)/gm)]
-  const keytabs = new Map(lines.map(([, name, list]) => [`${name}.keytab`, list.split(' ')]))
-  const web = (name: string) => hostsOf(name).map(host => `HTTP/${host}`)
+  const folder = writeFiles({ 'kadmin.local': '#!/bin/sh\n[ $1 != ktadd ] || echo "$@"' })
+  const script = `cd $0; chmod +x kadmin.local; PATH=$0:$PATH sh $1 hdfs lake-`
+  const creator = join(CHART, '../create-keytabs.sh')
+  const lines = (await mustRun(['sh', '-ec', script, folder, creator])).trim().split('\n')
+  const keytabs = new Map(
+    lines.map(line => line.split(' ')).map(([, , file, ...rest]) => [file, rest]),
+  )
+  const conf = await readSite(filesOf(complete, 'lake-namenode'))
+  const web = (name: string) => hostsOf(complete, name).map(host => `HTTP/${host}`)
   for (const [name, key, others] of [
-    ['namenode', 'dfs.namenode.kerberos.principal', web('namenode')],
-    ['baton-console', 'dfs.namenode.kerberos.principal', web('namenode')],
-    ['baton-journalnode', 'dfs.journalnode.kerberos.principal', web('baton-journalnode')],
-    ['datanode', 'dfs.datanode.kerberos.principal', ['HTTP/datanode']],
-    ['baton-server', 'zookeeper.server.principal', []],
+    ['lake-namenode', 'dfs.namenode.kerberos.principal', web('lake-namenode')],
+    ['lake-baton-console', 'dfs.namenode.kerberos.principal', []],
+    ['lake-baton-journalnode', 'dfs.journalnode.kerberos.principal', web('lake-baton-journalnode')],
+    ['lake-datanode', 'dfs.datanode.kerberos.principal', ['HTTP/lake-datanode']],
+    ['lake-baton-server', 'zookeeper.server.principal', []],
   ]) {
-    const { volumes } = patches.find(({ metadata }) => metadata.name === name).spec.template.spec
-    const [item] = volumes.find(({ secret }) => secret).secret.items
-    expect(keytabs.get(item.key), name).toEqual([conf.get(key).split('@')[0], ...others])
+    const { volumes } = podOf(complete.find(one => one.metadata.name === name && podOf(one)))
+    const [item] = volumes.find(volume => volume.name === 'keytab').secret.items
+    const [first, ...rest] = keytabs.get(`keytabs/${item.key}`)
+    expect(`${first}@EXAMPLE.COM`).toBe(conf.get(key))
+    expect(rest).toEqual(expect.arrayContaining(others))
   }
-})
-
-test('the container image is tagged with the version of this release', () => {
-  const { version } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'))
-  const [image] = parse(textOf('kustomization.yaml')).images
-  expect(image).toMatchObject({ name: 'baton-ha', newTag: version })
+  expect([...keytabs.values()].flat().filter(name => !name.includes('/lake-'))).toEqual([])
 })
 
 test('by default, a network policy closes the JournalNodes and the servers to other pods', () => {
-  expect(parse(textOf('kustomization.yaml')).components).toContain('components/network-policy')
-  const { podSelector, ingress } = find('NetworkPolicy', 'baton').spec
+  const { podSelector, ingress } = find(plain, 'NetworkPolicy', 'baton').spec
   expect(podSelector.matchExpressions[0].values).toEqual(
     expect.arrayContaining(['baton-server', 'baton-journalnode', 'namenode']),
   )
   expect(ingress).toEqual([{ from: [{ podSelector }] }])
+})
+
+test('each PodMonitor names a port of the pods that it selects', () => {
+  const monitors = complete.filter(({ kind }) => kind === 'PodMonitor')
+  expect(monitors).toHaveLength(4)
+  for (const { spec } of monitors) {
+    const { app } = spec.selector.matchLabels
+    const owner = complete.find(one => one.spec?.template?.metadata.labels.app === app)
+    const ports = containersOf(owner).flatMap(container => container.ports ?? [])
+    expect(ports.map(({ name }) => name)).toContain(spec.podMetricsEndpoints[0].port)
+  }
+})
+
+test("the alerts for Hadoop's series fire, but not for a DataNode that was removed on purpose", async () => {
+  const series = (values: Record<string, number>) =>
+    Object.entries(values).map(([name, value]) => ({
+      series: `fs_namesystem_${name}{cluster="hdfs/lake-lake",hastate="active"}`,
+      values: `${value}x20`,
+    }))
+  const well = {
+    capacity_total: 100,
+    capacity_remaining: 20,
+    missing_blocks: 0,
+    num_live_data_nodes: 3,
+    num_decom_live_data_nodes: 0,
+    num_dead_data_nodes: 1,
+  }
+  const cases = [
+    [{}, []],
+    [{ capacity_remaining: 10 }, ['HdfsNearlyFull']],
+    [{ missing_blocks: 1 }, ['HdfsBlocksMissing']],
+    [{ num_live_data_nodes: 2 }, ['HdfsDataNodesDead']],
+  ] as const
+  const tests = cases.map(([changes, alerts]) => ({
+    interval: '1m',
+    input_series: series({ ...well, ...changes }),
+    promql_expr_test: [
+      {
+        expr: 'count by (alertname) (ALERTS{alertstate="firing"})',
+        eval_time: '15m',
+        exp_samples: alerts.map(name => ({ labels: `{alertname="${name}"}`, value: 1 })),
+      },
+    ],
+  }))
+  const folder = writeFiles({
+    'rules.yml': JSON.stringify(find(complete, 'PrometheusRule', 'lake-baton').spec),
+    'tests.yml': JSON.stringify({ rule_files: ['rules.yml'], tests }),
+  })
+  await mustRun(['promtool', 'test', 'rules', join(folder, 'tests.yml')])
 })

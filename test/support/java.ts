@@ -23,6 +23,7 @@ export type JavaPeer =
   | 'hadoop'
   | `hadoop@${string}`
   | 'hadoop-benchmark'
+  | 'hadoop-httpfs'
   | 'hadoop-keys'
   | 'hadoop-routers'
   | 'hbase'
@@ -157,7 +158,7 @@ export function fetchPeers(): void {
   const files = readdirSync(join(ROOT, 'test/real/peers/maven')).map(file =>
     file.replace('.xml', ''),
   )
-  const rarelyNeeded = ['hadoop-benchmark', 'hadoop-routers', 'hbase']
+  const rarelyNeeded = ['hadoop-benchmark', 'hadoop-httpfs', 'hadoop-routers', 'hbase']
   for (const peer of files) if (!rarelyNeeded.includes(peer)) jarsOf(peer as JavaPeer)
   hadoopArchive()
 }

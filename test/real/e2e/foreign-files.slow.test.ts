@@ -71,9 +71,7 @@ test.each([
 ])("of %j, a NameNode's pod removes only the remains of a failed copy", (found, left) => {
   const name = 'var/lib/hadoop/name'
   const root = rootWith(found.map(file => `${name}/current/${file}`))
-  const [script] = /name=\/var.*?\bdone\n/s.exec(
-    textOf('deploy/container/kubernetes/namenode.yaml'),
-  )
+  const script = textOf('deploy/container/chart/files/namenode/format.sh')
   runIn(root, `hdfs() { exit 0; }\n${script}`)
   expect(readdirSync(join(root, name), { recursive: true })).toEqual(left)
 })

@@ -1,20 +1,16 @@
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { parseAllDocuments } from 'yaml'
 import { freePorts, run, until } from '../../support/child.ts'
 import { BATON, ROOT } from '../../support/paths.ts'
 import { IDS, otherThan, Rig, type NameNodeId } from './rig.ts'
 
 /*
- * Runs the preStop hooks of the NameNodes' manifest on real processes, in the kubelet's order. As
- * in the manifests, no fencing method works. Each test continues where the previous one ended.
+ * Runs the preStop hooks of the NameNodes' pods on real processes, in the kubelet's order. As
+ * in the chart, no fencing method works. Each test continues where the previous one ended.
  */
 
-const MANIFEST = readFileSync(join(ROOT, 'deploy/container/kubernetes/namenode.yaml'), 'utf8')
-const { initContainers, containers } = parseAllDocuments(MANIFEST)
-  .map(document => document.toJS())
-  .find(({ kind }) => kind === 'StatefulSet').spec.template.spec
+const SCRIPTS = join(ROOT, 'deploy/container/chart/files/namenode')
 
 let rig: Rig
 let webPorts: readonly number[]
@@ -46,22 +42,19 @@ async function deletePod(id: NameNodeId): Promise<void> {
   const volume = join(rig.directory, `pod-${id}`)
   rmSync(volume, { recursive: true, force: true })
   mkdirSync(volume)
-  const runHook = async (container: string): Promise<void> => {
-    const { lifecycle } = [...initContainers, ...containers].find(({ name }) => name === container)
-    const command = lifecycle.preStop.exec.command.map(word =>
-      word
-        .replaceAll('/var/lib/hadoop', volume)
-        .replace('localhost:9872', `127.0.0.1:${webPortOf(id)}`),
-    )
+  const runHook = async (file: string): Promise<void> => {
+    const script = readFileSync(join(SCRIPTS, file), 'utf8')
+      .replaceAll('/var/lib/hadoop', volume)
+      .replace('localhost:9872', `127.0.0.1:${webPortOf(id)}`)
     const PATH = `${rig.directory}:${process.env['PATH']}`
-    const { exitCode } = await run(command, {
+    const { exitCode } = await run(['sh', '-c', script], {
       env: { PATH, HADOOP_CONF_DIR: rig.conf, POD_NAME: id },
     })
     expect(exitCode).toBe(0)
   }
   await Promise.all([
-    runHook('controller'),
-    runHook('namenode').then(() => rig.nameNode(id).stop()),
+    runHook('switch-over.sh'),
+    runHook('await-switchover.sh').then(() => rig.nameNode(id).stop()),
   ])
   await rig.controller(id).stop()
 }

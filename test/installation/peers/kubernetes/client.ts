@@ -20,7 +20,7 @@ export interface Report {
 }
 
 const LOGIN_VARIABLES = [
-  { name: 'JAVA_TOOL_OPTIONS', value: '-Djava.security.krb5.conf=/etc/login/krb5.conf' },
+  { name: 'JAVA_TOOL_OPTIONS', value: '-Djava.security.krb5.conf=/etc/hdfs-client/krb5.conf' },
   { name: 'KRB5KEYTAB', value: '/etc/login/keytab' },
   { name: 'KRB5PRINCIPAL', value: 'hadoop' },
 ]
@@ -66,13 +66,11 @@ export class Client {
     this.#child = child
   }
 
-  /** `settings` is the folder `client` of the manifests, and `login` has a keytab and krb5.conf. */
-  static async start(cluster: Cluster, settings: string, login?: string): Promise<Client> {
+  /** `login` is a folder with a keytab. The pod has its files in /etc/login. */
+  static async start(cluster: Cluster, login?: string): Promise<Client> {
     const here = ['--namespace', CLIENT_NAMESPACE]
     await cluster.control.run(`cp -rT ${classesOf('KubernetesClient')} /var/tmp/classes
       chmod -R a+rX /var/tmp/classes`)
-    await cluster.kubectl(['create', 'namespace', CLIENT_NAMESPACE])
-    await cluster.kubectl(['apply', '--kustomize', settings, ...here])
     if (login !== undefined) {
       await cluster.kubectl([
         'create',

@@ -13,6 +13,7 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { mustRun, run, until } from '../../../support/child.ts'
 import { PATH } from '../../debian.ts'
+import { helmFolder } from '../../helm.ts'
 import { Host } from './host.ts'
 import { kubernetesPrograms } from './programs.ts'
 
@@ -49,7 +50,7 @@ export class Cluster {
 
   /** Returns the cluster in `folder`, whether it runs or not. */
   static async in(folder: string): Promise<Cluster> {
-    return new Cluster(folder, await kubernetesPrograms())
+    return new Cluster(folder, `${await kubernetesPrograms()}:${await helmFolder()}`)
   }
 
   host(name: string): Host {
@@ -59,10 +60,19 @@ export class Cluster {
   }
 
   /** Runs kubectl and returns its standard output. Rejects if it fails. */
-  async kubectl(args: readonly string[], input = ''): Promise<string> {
-    const command = this.control.command(['kubectl', ...args])
+  kubectl(args: readonly string[], input = ''): Promise<string> {
+    return this.#runClient(['kubectl', ...args], input)
+  }
+
+  /** Runs Helm and returns its standard output. Rejects if it fails. */
+  helm(args: readonly string[], input = ''): Promise<string> {
+    return this.#runClient(['helm', ...args], input)
+  }
+
+  async #runClient(words: readonly string[], input: string): Promise<string> {
+    const command = this.control.command(words)
     const { exitCode, stdout, text } = await run(command, { input, limitMs: 1_200_000 })
-    if (exitCode !== 0) throw new Error(`kubectl ${args.join(' ')}: ${text}`)
+    if (exitCode !== 0) throw new Error(`${words.join(' ')}: ${text}`)
     return stdout
   }
 
@@ -159,7 +169,7 @@ export class Cluster {
     await host.run([...routes, `ip route add ${SERVICES} dev ${device}`].join('\n'))
   }
 
-  /** Starts the registry, and writes `bin/kubectl` and `bin/podman` for use by hand. */
+  /** Starts the registry, and writes `bin/helm`, `bin/kubectl` and `bin/podman` for use by hand. */
   async #startRegistry(): Promise<void> {
     const { control } = this
     const settings = {
@@ -182,8 +192,8 @@ export class Cluster {
       [network]
       network_config_dir = "/var/lib/containers/networks"`,
     )
-    mkdirSync(join(this.folder, 'bin'))
-    for (const program of ['kubectl', 'podman']) {
+    mkdirSync(join(this.folder, 'bin'), { recursive: true })
+    for (const program of ['helm', 'kubectl', 'podman']) {
       const script = `#!/bin/sh\nexec ${control.command([program]).join(' ')} "$@"\n`
       writeFileSync(join(this.folder, 'bin', program), script, { mode: 0o755 })
     }

@@ -24,6 +24,7 @@ export async function pushStandIns({ control }: Cluster): Promise<void> {
   const context = join(control.folder, 'images')
   cpSync(new URL('images', import.meta.url), context, { recursive: true })
   cpSync(jarsOf('hadoop'), join(context, 'lib'), { recursive: true })
+  cpSync(jarsOf('hadoop-httpfs'), join(context, 'httpfs'), { recursive: true })
   await mustRun(['jlink', '--add-modules', JAVA_MODULES, '--output', join(context, 'java')])
   const unneeded = ['etc/apt/sources.list', 'var/lib/apt/lists/*', 'usr/share/locale/*']
   await control.run(`cd ${context}

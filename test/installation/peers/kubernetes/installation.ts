@@ -1,15 +1,14 @@
-import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Child, run, until } from '../../../support/child.ts'
 import type { Ended } from '../../../support/child.ts'
-import { ROOT } from '../../../support/paths.ts'
+import { CHART } from '../../chart.ts'
 import type { Cluster } from './cluster.ts'
 
 export const NAMESPACE = 'hdfs'
 export const NAMENODES = ['namenode-0', 'namenode-1'] as const
 /** A rollout of all pods takes minutes on a busy machine. */
 export const PATIENCE = { withinMs: 900_000, everyMs: 3000 }
-const ROLLOUT_POLICY = join(ROOT, 'deploy/container/kubernetes/rollout-policy.yaml')
+const RELEASE = 'hdfs'
 
 interface ContainerState {
   readonly running?: { readonly startedAt: string }
@@ -35,55 +34,72 @@ interface ContainerStatus {
 /** Java exits with 143 on SIGTERM. */
 const CLEAN_EXIT_CODES = [0, 143]
 
-/** An operator's copy of the manifests, and what it runs in the cluster. */
+export interface Values {
+  readonly [name: string]: unknown
+}
+
+const isMap = (value: unknown): value is Values => (value as object)?.constructor === Object
+
+function merge(values: Values, changes: Values): Values {
+  const merged = Object.entries(changes).map(([name, change]) => {
+    const old = values[name]
+    return [name, isMap(old) && isMap(change) ? merge(old, change) : change]
+  })
+  return { ...values, ...Object.fromEntries(merged) }
+}
+
+/** An operator's values for the chart, and what runs in their namespace. */
 export class Installation {
   readonly #cluster: Cluster
-  readonly folder: string
+  readonly namespace: string
+  #values: Values
 
-  /** `deploy` is a copy of the folder `deploy`. */
-  constructor(cluster: Cluster, deploy: string) {
+  constructor(cluster: Cluster, namespace: string, values: Values) {
     this.#cluster = cluster
-    this.folder = join(deploy, 'container/kubernetes')
+    this.namespace = namespace
+    this.#values = values
   }
 
   kubectl(...args: string[]): Promise<string> {
-    return this.#cluster.kubectl(['--namespace', NAMESPACE, ...args])
+    return this.#cluster.kubectl(['--namespace', this.namespace, ...args])
   }
 
-  /** Replaces text in a file of the manifests. Throws if that changes nothing. */
-  edit(file: string, pattern: string | RegExp, replacement: string): void {
-    const before = readFileSync(join(this.folder, file), 'utf8')
-    const after = before.replace(pattern, replacement)
-    if (after === before) throw new Error(`${file} does not contain ${pattern}`)
-    writeFileSync(join(this.folder, file), after)
+  /** Changes the values for the next installation or upgrade. */
+  set(changes: Values): void {
+    this.#values = merge(this.#values, changes)
   }
 
-  useImage(tag: string): void {
-    this.edit('kustomization.yaml', /(baton-ha\n +newTag:).*/, `$1 ${tag}`)
+  /** Installs or upgrades the release. The changes are kept only if Helm succeeds. */
+  async upgrade(changes: Values = {}, ...options: string[]): Promise<void> {
+    const values = merge(this.#values, changes)
+    const command = ['upgrade', '--install', RELEASE, CHART, '--values=-', '--timeout=15m']
+    await this.#helm([...command, ...options], JSON.stringify(values))
+    this.#values = values
   }
 
-  useHadoop(tag: string): void {
-    this.edit('kustomization.yaml', /(apache\/hadoop\n +newTag:).*/, `$1 ${tag}`)
+  /** Runs `helm test`, and returns the output of its pods. */
+  test(): Promise<string> {
+    return this.#helm(['test', RELEASE, '--logs', '--timeout=10m'])
   }
 
-  enable(...components: string[]): void {
-    for (const name of components) {
-      this.edit('kustomization.yaml', `# - components/${name}`, `- components/${name}`)
-    }
+  #helm(args: readonly string[], input = ''): Promise<string> {
+    return this.#cluster.helm(['--namespace', this.namespace, ...args], input)
   }
 
-  async apply(): Promise<void> {
-    await this.kubectl('apply', '--kustomize', this.folder)
-  }
-
-  /** Applies the manifests to a namespace that refuses pods below the level `restricted`. */
-  async installAndStoreFile(): Promise<void> {
-    const levels = ['enforce', 'warn'].map(mode => `pod-security.kubernetes.io/${mode}=restricted`)
-    await this.kubectl('label', 'namespace', NAMESPACE, ...levels)
-    await this.kubectl('apply', '--filename', ROLLOUT_POLICY)
-    await this.kubectl('apply', '--kustomize', this.folder, '--warnings-as-errors')
+  /** Installs the chart, and waits for its pods. */
+  async install(): Promise<void> {
+    await this.upgrade()
     await this.kubectl('rollout', 'status', 'statefulset', '--timeout=15m')
+  }
+
+  async storeFirstFile(): Promise<void> {
     await this.inNameNode('namenode-0', 'hdfs dfs -put /etc/hostname /first-file')
+  }
+
+  /** Returns a field of each pod with the label `app`, such as `metadata.uid`. */
+  async fieldOfPods(app: string, field: string): Promise<readonly string[]> {
+    const output = `--output=jsonpath={.items[*].${field}}`
+    return (await this.kubectl('get', 'pods', `--selector=app=${app}`, output)).split(' ')
   }
 
   /** Runs a shell script in the container of a NameNode. */
@@ -105,7 +121,7 @@ export class Installation {
 
   /** Runs a command in the container of a NameNode's controller. */
   exec(pod: string, ...command: string[]): Promise<Ended> {
-    const exec = ['kubectl', 'exec', '--namespace', NAMESPACE, pod, '--container=controller']
+    const exec = ['kubectl', 'exec', '--namespace', this.namespace, pod, '--container=controller']
     return run(this.#cluster.control.command([...exec, '--', ...command]))
   }
 
@@ -139,14 +155,20 @@ export class Installation {
     await until('baton status exits with 0', isWell, { everyMs: 5000 }).catch((cause: unknown) => {
       throw new Error(last, { cause })
     })
-    await this.kubectl('wait', '--for=condition=Ready', 'pod', '--all', '--timeout=5m')
+    await this.kubectl(
+      'wait',
+      '--for=condition=Ready',
+      'pod',
+      '--selector=app!=baton-jobs',
+      '--timeout=5m',
+    )
   }
 
   /** Returns the containers that were restarted, or did not exit cleanly, during `operation`. */
   async crashesDuring(operation: () => Promise<void>): Promise<readonly string[]> {
     // Kubernetes gives times in whole seconds.
     const beganMs = 1000 * Math.floor(Date.now() / 1000)
-    const watch = ['kubectl', 'get', 'pods', '--namespace', NAMESPACE, '--watch']
+    const watch = ['kubectl', 'get', 'pods', '--namespace', this.namespace, '--watch']
     const format = '--output=jsonpath=["{.metadata.name}", {.status}]{"\\n"}'
     const watcher = new Child({
       name: 'the watch of the pods',

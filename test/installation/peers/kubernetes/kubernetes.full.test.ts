@@ -1,19 +1,20 @@
 /*
- * Follows deploy/container/README.md on a real Kubernetes, while a client writes. It takes about
- * 50 minutes. With BATON_KUBERNETES=FOLDER, it uses a cluster of `npm run kubernetes -- up FOLDER`,
+ * Follows deploy/container/README.md on a real Kubernetes, while a client writes. It takes well over
+ * an hour. With BATON_KUBERNETES=FOLDER, it uses a cluster of `npm run kubernetes -- up FOLDER`,
  * and leaves its last installation running.
  */
-import { cpSync, mkdirSync, readFileSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
-import { mustRun, Teardown, until } from '../../../support/child.ts'
-import { ROOT } from '../../../support/paths.ts'
-import { debOfCommit, PREVIOUS_RELEASE } from '../../systemd/packages.ts'
+import type { Child } from '../../../support/child.ts'
+import { Teardown, until } from '../../../support/child.ts'
+import { installAgent, startApplication } from './client-agent.ts'
 import { Client, CLIENT_NAMESPACE } from './client.ts'
 import type { Cluster } from './cluster.ts'
-import { pushBaton } from './images.ts'
-import { Installation, NAMENODES, PATIENCE } from './installation.ts'
-import { prepareKerberos } from './kerberos.ts'
+import { NAMENODES, NAMESPACE, PATIENCE } from './installation.ts'
+import type { Installation } from './installation.ts'
+import { HTTPFS_HOST, Realm } from './kerberos.ts'
+import { installWithKustomize, moveToChart } from './kustomize.ts'
 import { enforcePolicies } from './network-policies.ts'
 import { describeSwitches, startSwitches } from './power-switches.ts'
 import { findObstacle } from './programs.ts'
@@ -24,21 +25,17 @@ const LIMIT_MS = 1_800_000
 /** The controllers' sessions expire if the coordination service has no quorum for this long. */
 const SESSION_TIMEOUT_MS = 10_000
 const PROMISE = /loses power or network: .* takes over in about/
-/** An operator's changes of the controller's container, in both forms that Kustomize has. */
-const OWN_PATCHES = `patches:
-  - target: { kind: StatefulSet, name: namenode }
-    patch: |
-      - { op: add, path: /spec/template/spec/initContainers/0/env/-, value: { name: BY_INDEX, value: a } }
-  - patch: |
-      apiVersion: apps/v1
-      kind: StatefulSet
-      metadata: { name: namenode }
-      spec: { template: { spec: { initContainers: [{ name: controller, env: [{ name: BY_NAME, value: b }] }] } } }
-`
+const MONITORING = { console: { enabled: true }, prometheus: { enabled: true } }
+/** Leaves room for a second installation on the same nodes. */
+const SMALL = Object.fromEntries(
+  ['server', 'journalnode', 'namenode', 'datanode'].map(role => [
+    role,
+    { resources: { requests: { cpu: '10m' } } },
+  ]),
+)
 
 const obstacle = findObstacle()
 const teardown = new Teardown()
-const previousTag = `commit-${PREVIOUS_RELEASE}`
 let testbed: Testbed
 let cluster: Cluster
 let hdfs: Installation
@@ -94,28 +91,39 @@ test('no host of the cluster has a route to the outside', async () => {
 const asClient = (line: string) =>
   cluster.kubectl(['exec', 'client', '--namespace', CLIENT_NAMESPACE, '--', 'sh', '-ec', line])
 
-/** Starts the shipped sample on the control host. Returns a function that runs a command in it. */
-async function startSamplePod(): Promise<(line: string) => Promise<string>> {
-  const file = 'client/sample-pod.yaml'
-  hdfs.edit(file, ':TAG', `:${testbed.tag}`)
-  hdfs.edit(file, /^spec:/m, '$&\n  nodeName: control')
-  const kubectl = (...args: string[]) => cluster.kubectl(['--namespace', CLIENT_NAMESPACE, ...args])
-  await kubectl('apply', '--filename', join(hdfs.folder, file))
-  await kubectl('wait', '--for=condition=Ready', 'pod/hdfs-application', '--timeout=5m')
-  return line => kubectl('exec', 'hdfs-application', '--', 'sh', '-ec', line)
-}
-
 const askPrometheus = (path: string) =>
   inController('namenode-0', 'curl', '-fsS', `baton-prometheus:9090/api/v1/${path}`)
 
-const countScraped = async () =>
-  JSON.parse(await askPrometheus('query?query=sum(up)')).data.result[0]?.value[1]
+const query = async (expression: string) =>
+  JSON.parse(await askPrometheus(`query?query=${encodeURIComponent(expression)}`)).data.result[0]
+    ?.value[1]
+
+const countScraped = () => query('sum(up)')
+
+async function expectServiceLeadsTo(pod: string): Promise<void> {
+  const output = '--output=jsonpath={..targetRef.name}'
+  const selector = '--selector=kubernetes.io/service-name=namenode-active'
+  const read = () => hdfs.kubectl('get', 'endpointslices', selector, output)
+  await expect.poll(read, { interval: 1000, timeout: 60_000 }).toBe(pod)
+}
+
+/** A pod is created only after its predecessor has ended. */
+async function expectDataNodesRestartedLast(): Promise<void> {
+  const timesOf = async (app: string) =>
+    (await hdfs.fieldOfPods(app, 'metadata.creationTimestamp')).map(text => Date.parse(text))
+  const [dataNodes, nameNodes] = [await timesOf('datanode'), await timesOf('namenode')]
+  expect(Math.min(...dataNodes)).toBeGreaterThan(Math.max(...nameNodes))
+}
+
+const listPods = (...apps: string[]) =>
+  Promise.all(apps.map(app => hdfs.fieldOfPods(app, 'metadata.uid')))
 
 async function expectPlannedSwitchover(): Promise<void> {
   const { active, standby } = await hdfs.roles()
   await expectRoutine(() => hdfs.kubectl('delete', 'pod', active))
   const history = await inController(standby, 'baton', 'history')
   expect(history).toContain(`a failover to ${standby} (planned stop of the pod ${active})`)
+  await expectServiceLeadsTo(standby)
 }
 
 async function expectTakeoverAfterPowerLoss(): Promise<void> {
@@ -123,76 +131,123 @@ async function expectTakeoverAfterPowerLoss(): Promise<void> {
   const node = await hdfs.nodeOf(active)
   await cluster.switchOff(node)
   await untilActive(standby)
+  await expectServiceLeadsTo(standby)
   await client.untilWrites()
   await cluster.switchOn(node)
   await hdfs.settle()
   await expectNothingLost()
 }
 
-test(
-  'an installation of the previous release is updated with its own patches, and then to the image in which hadoop is user 1001',
-  { timeout: LIMIT_MS },
-  async () => {
-    const older = join(testbed.scratch, 'older')
-    mkdirSync(older)
-    const unpack = `git -C "$0" archive ${PREVIOUS_RELEASE} deploy | tar -xC "$1"`
-    await mustRun(['sh', '-ec', unpack, ROOT, older])
-    const packages = join(older, 'packages')
-    cpSync(await debOfCommit(PREVIOUS_RELEASE), join(packages, 'baton-ha_previous_amd64.deb'))
-    const dockerfile = join(older, 'deploy/container/Dockerfile')
-    await pushBaton(cluster, { dockerfile, packages, tag: previousTag })
-    const newer = testbed.copyManifests('updated')
-    await testbed.emptyNamespace()
-    hdfs = new Installation(cluster, join(older, 'deploy'))
-    hdfs.useImage(previousTag)
-    hdfs.enable('datanodes')
-    hdfs.edit('kustomization.yaml', /$/, OWN_PATCHES)
-    await hdfs.installAndStoreFile()
+describe('an installation of release 0.12.0', { timeout: LIMIT_MS }, () => {
+  beforeAll(async () => {
+    if (obstacle !== undefined) return
+    hdfs = await testbed.prepare()
+    await installWithKustomize(testbed, hdfs)
+    await hdfs.storeFirstFile()
     await hdfs.settle()
-    client = await Client.start(cluster, join(hdfs.folder, 'client'))
+    client = await Client.start(cluster)
+  }, LIMIT_MS)
 
-    hdfs = newer
-    hdfs.enable('datanodes')
-    hdfs.edit('kustomization.yaml', /$/, OWN_PATCHES)
-    const listDataNodes = () =>
-      hdfs.kubectl('get', 'pods', '--selector=app=datanode', '--output=jsonpath={..metadata.uid}')
-    const dataNodes = await listDataNodes()
-    await expectRoutine(() => hdfs.apply())
+  test('moves to the chart with its volumes, while a writer continues', async () => {
+    const listClaims = () => hdfs.kubectl('get', 'pvc', '--output=jsonpath={..metadata.uid}')
+    const [claims, dataNodes] = [await listClaims(), await listPods('datanode')]
+    await expectRoutine(() => moveToChart(hdfs))
     // A restart of DataNodes together with NameNodes can make an open file unreadable.
-    expect(await listDataNodes()).toBe(dataNodes)
-    expect(await inController('namenode-0', 'printenv', 'BY_INDEX', 'BY_NAME')).toBe('a\nb\n')
-    const { version } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'))
-    expect(await inController('namenode-0', 'baton', '--version')).toContain(version)
+    expect(await listPods('datanode')).toEqual(dataNodes)
+    await expectRoutine(() => hdfs.upgrade({ datanode: { holdRollout: false } }))
+    await expectDataNodesRestartedLast()
+    expect(await listClaims()).toBe(claims)
+    expect(await inController('namenode-0', 'printenv', 'OWN')).toBe('a\n')
+    expect(await hdfs.fieldOfPods('namenode', 'spec.initContainers[0].image')).toEqual(
+      NAMENODES.map(() => testbed.image),
+    )
+    expect(await asClient('hdfs dfs -cat /first-file')).toBe('namenode-0\n')
+  })
 
-    hdfs.useHadoop('3.5.0')
-    await expectRoutine(() => hdfs.apply())
+  test('then takes a rolling upgrade to the image of Hadoop in which hadoop is user 1001', async () => {
+    const rollingUpgrade = (action: string) =>
+      hdfs.inNameNode('namenode-0', `hdfs dfsadmin -rollingUpgrade ${action}`)
+    await rollingUpgrade('prepare')
+    await expect
+      .poll(() => rollingUpgrade('query'), { interval: 15_000, timeout: 600_000 })
+      .toContain('Proceed with rolling upgrade')
+    const images = { hadoop: 'apache/hadoop:3.5.0' }
+    const args = ['-rollingUpgrade', 'started']
+    await expectRoutine(() => hdfs.upgrade({ images, namenode: { args } }))
+    await expectDataNodesRestartedLast()
+    expect(await rollingUpgrade('finalize')).toContain('Rolling upgrade is finalized')
+    await expectRoutine(() => hdfs.upgrade({ namenode: { args: [] } }))
     expect(await hdfs.inNameNode('namenode-0', 'id -un; id -u hadoop')).toBe('ubuntu\n1001\n')
     expect(await hdfs.inNameNode('namenode-0', 'hdfs dfs -cat /first-file')).toBe('namenode-0\n')
     await expectRoutine(() => inController('namenode-0', 'baton', 'switchover'))
-  },
-)
+  })
+})
 
-describe('a new installation with Kerberos', { timeout: LIMIT_MS }, () => {
+describe('a new installation with Kerberos and TLS', { timeout: LIMIT_MS }, () => {
+  let realm: Realm
+
   beforeAll(async () => {
     if (obstacle !== undefined) return
-    hdfs = testbed.copyManifests('kerberos')
-    await testbed.emptyNamespace()
-    hdfs.enable('datanodes', 'monitoring', 'busy')
-    const login = await prepareKerberos(cluster, hdfs)
-    await hdfs.installAndStoreFile()
+    hdfs = await testbed.prepare()
+    realm = await Realm.start(cluster)
+    await realm.admit(hdfs)
+    await realm.certify(hdfs)
+    hdfs.set({ ...SMALL, ...MONITORING, httpfs: { enabled: true, type: 'NodePort' } })
+    hdfs.set({ namenode: { busy: true } })
+    await hdfs.install()
+    await hdfs.storeFirstFile()
     await hdfs.settle()
-    client = await Client.start(cluster, join(hdfs.folder, 'client'), login)
+    client = await Client.start(cluster, realm.login)
   }, LIMIT_MS)
+
+  test('passes helm test', async () => {
+    expect(await hdfs.test()).toContain('HDFS has stored a file')
+  })
 
   test('only a client with a ticket reads a file, the image or the edit log', async () => {
     expect(await asClient('hdfs dfs -cat /first-file')).toBe('namenode-0\n')
     await expect(
       asClient('unset KRB5KEYTAB KRB5PRINCIPAL; hdfs dfs -cat /first-file'),
     ).rejects.toThrow('Client cannot authenticate')
-    for (const url of ['namenode-1:9870/imagetransfer', 'baton-journalnode-0:8480/getJournal']) {
-      const curl = ['curl', '-s', '-o', '/dev/null', '-w', '%{http_code}']
-      expect(await inController('namenode-0', ...curl, `${url}?user.name=hadoop`)).toBe('401')
+    for (const url of ['namenode-1:9871/imagetransfer', 'baton-journalnode-0:8481/getJournal']) {
+      const curl = 'curl -s --cacert /etc/tls/ca.crt -o /dev/null -w %{http_code}'.split(' ')
+      expect(await inController('namenode-0', ...curl, `https://${url}?user.name=hadoop`)).toBe(
+        '401',
+      )
     }
+  })
+
+  test('a client that does not encrypt its calls is refused', () =>
+    expect(asClient('hdfs dfs -D hadoop.rpc.protection=authentication -ls /')).rejects.toThrow(
+      'No common protection layer',
+    ))
+
+  test('WebHDFS stores and reads a file through the Service of the active NameNode', async () => {
+    const url = `https://namenode-active.${NAMESPACE}.svc:9871/webhdfs/v1/by-webhdfs`
+    const script = `export KRB5_CONFIG=/etc/hdfs-client/krb5.conf
+      export KRB5_CLIENT_KTNAME=/etc/login/keytab KRB5CCNAME=MEMORY:
+      web() { curl -fsSL --negotiate --user : --cacert /etc/login/ca.crt "$@"; }
+      web --upload-file /etc/hostname '${url}?op=CREATE'; web '${url}?op=OPEN'`
+    expect(await asClient(script)).toBe('client\n')
+  })
+
+  test('HttpFS serves a client outside Kubernetes, but only with a ticket', async () => {
+    const port = await hdfs.kubectl('get', 'service/httpfs', '--output=jsonpath={..nodePort}')
+    const curl = `curl -fsS --cacert login/ca.crt \
+      --resolve ${HTTPFS_HOST}:${port}:${cluster.host('node1').address} \
+      'https://${HTTPFS_HOST}:${port}/webhdfs/v1/first-file?op=OPEN&user.name=hadoop'`
+    expect(await realm.run(`${curl} --negotiate --user :`)).toBe('namenode-0\n')
+    await expect(realm.run(curl)).rejects.toThrow('error: 401')
+  })
+
+  test('a second installation, without TLS, shares the cluster and the realm', async () => {
+    const second = await testbed.prepare('lake')
+    await realm.admit(second, 'lake-')
+    second.set({ ...SMALL, nameservice: 'lake' })
+    await second.install()
+    expect(await second.test()).toContain('HDFS has stored a file')
+    await cluster.kubectl(['delete', 'namespace', second.namespace])
+    await expectNothingLost()
   })
 
   test('the servers log in to each other, and ignore none of their settings', async () => {
@@ -201,7 +256,7 @@ describe('a new installation with Kerberos', { timeout: LIMIT_MS }, () => {
     expect(await hdfs.kubectl('logs', 'baton-server-1')).not.toContain('WARN:')
   })
 
-  test('with the component busy, the edit log is rolled several times a minute', async () => {
+  test('with the value busy, the edit log is rolled several times a minute', async () => {
     const list = 'ls /var/lib/hadoop/journal/mycluster/current/edits_0* | wc -l'
     const count = async () =>
       Number(await hdfs.kubectl('exec', 'baton-journalnode-0', '--', 'sh', '-c', list))
@@ -209,8 +264,8 @@ describe('a new installation with Kerberos', { timeout: LIMIT_MS }, () => {
     await expect.poll(count, { interval: 3000, timeout: 60_000 }).toBeGreaterThan(before + 1)
   })
 
-  test('Prometheus reaches the controllers, the servers and the console', () =>
-    expect.poll(countScraped, { interval: 5000 }).toBe('6'))
+  test('Prometheus reaches the controllers, the NameNodes, the servers and the console', () =>
+    expect.poll(countScraped, { interval: 5000 }).toBe('8'))
 
   test("deleting the active NameNode's pod is a planned switchover", expectPlannedSwitchover)
 
@@ -219,25 +274,33 @@ describe('a new installation with Kerberos', { timeout: LIMIT_MS }, () => {
 
 describe('a new installation without Kerberos', { timeout: LIMIT_MS }, () => {
   let firstFileMs: number
+  let switches: Child
 
   beforeAll(async () => {
     if (obstacle !== undefined) return
-    hdfs = testbed.copyManifests('new')
-    await testbed.emptyNamespace()
+    hdfs = await testbed.prepare()
+    await hdfs.kubectl('create', 'quota', 'all', '--hard=requests.cpu=20,requests.memory=40Gi')
     await hdfs.kubectl('label', 'node', 'node1', 'node2', 'topology.kubernetes.io/zone=a')
     await hdfs.kubectl('label', 'node', 'node3', 'topology.kubernetes.io/zone=b')
     const beganMs = performance.now()
-    hdfs.enable('datanodes', 'monitoring')
-    await hdfs.installAndStoreFile()
+    hdfs.set(MONITORING)
+    await hdfs.install()
+    await hdfs.storeFirstFile()
     firstFileMs = performance.now() - beganMs
     await hdfs.settle()
-    client = await Client.start(cluster, join(hdfs.folder, 'client'))
+    client = await Client.start(cluster)
   }, LIMIT_MS)
 
   test('stores a file within ten minutes, which another namespace can read', async () => {
     process.stdout.write(`the first file took ${Math.round(firstFileMs / 1000)} s\n`)
     expect(firstFileMs).toBeLessThan(600_000)
     expect(await asClient('hdfs dfs -cat /first-file')).toBe('namenode-0\n')
+  })
+
+  test('passes helm test', async () => {
+    const log = await hdfs.test()
+    expect(log).toMatch(PROMISE)
+    expect(log).toContain('HDFS has stored a file')
   })
 
   test('the NameNodes run in different zones', async () => {
@@ -255,9 +318,32 @@ describe('a new installation without Kerberos', { timeout: LIMIT_MS }, () => {
   })
 
   test('Prometheus reaches every part, and has the alert rules', async () => {
-    await expect.poll(countScraped, { interval: 5000 }).toBe('9')
+    await expect.poll(countScraped, { interval: 5000 }).toBe('11')
     expect(await askPrometheus('rules')).toContain('BatonNoActiveNameNode')
   })
+
+  test("Prometheus has the series of Hadoop's alerts", async () => {
+    const { groups } = JSON.parse(await askPrometheus('rules')).data
+    const { rules } = groups.find(({ name }) => name === 'hdfs')
+    expect(rules).toHaveLength(3)
+    for (const rule of rules) {
+      // Without its threshold, the expression has a value at all times.
+      const expression = rule.query.replace(/ [<>] [\d.]+$/, '')
+      await expect.poll(() => query(expression), { interval: 5000 }).toMatch(/^[\d.]+$/)
+      expect(await query(rule.query), rule.name).toBeUndefined()
+    }
+  })
+
+  test.for([
+    [{ nameservice: 'other' }, 'Set nameservice=mycluster'],
+    [{ namePrefix: 'other-' }, 'The prefix cannot change'],
+    [{ journalnode: { replicas: 5 } }, 'Set journalnode.replicas=3'],
+    [{ namenode: { replicas: 3 } }, 'namenode.listed=3'],
+    [{ datanode: { storage: '60Gi' } }, 'cannot change the storage of datanode'],
+    [{ tls: { secret: 'tls' } }, 'old pods could not talk to new ones'],
+  ] as const)('the unsafe change %j is refused', ([changes, text]) =>
+    expect(hdfs.upgrade(changes)).rejects.toThrow(text),
+  )
 
   test("an Observer's pod becomes ready", async () => {
     const { standby } = await hdfs.roles()
@@ -318,16 +404,22 @@ describe('a new installation without Kerberos', { timeout: LIMIT_MS }, () => {
 
   test('a new image', () =>
     expectRoutine(async () => {
-      const image = 'registry.example.com/baton-ha'
-      await cluster.control.run(`podman push ${image}:${testbed.tag} ${image}:${testbed.tag}-next`)
-      hdfs.useImage(`${testbed.tag}-next`)
-      await hdfs.apply()
+      await cluster.control.run(`podman push ${testbed.image} ${testbed.image}-next`)
+      await hdfs.upgrade({ images: { baton: `${testbed.image}-next` } })
     }))
 
-  test('a changed site file', async () => {
-    const property = '<property><name>fs.trash.interval</name><value>77</value></property>'
-    hdfs.edit('core-site.xml', '</configuration>', `${property}$&`)
-    await expectRoutine(() => hdfs.apply())
+  test('a key for the NameNodes restarts no other role', async () => {
+    const listOthers = () => listPods('baton-server', 'baton-journalnode', 'datanode')
+    const others = await listOthers()
+    await expectRoutine(() => hdfs.upgrade({ namenode: { coreSite: { 'fs.trash.interval': 66 } } }))
+    expect(await listOthers()).toEqual(others)
+  })
+
+  test('a key for all roles restarts the DataNodes after the NameNodes', async () => {
+    const common = { coreSite: { 'fs.trash.checkpoint.interval': 7 } }
+    const namenode = { coreSite: { 'fs.trash.interval': 77 } }
+    await expectRoutine(() => hdfs.upgrade({ common, namenode }))
+    await expectDataNodesRestartedLast()
     for (const pod of NAMENODES) {
       const url = 'localhost:9870/conf?name=fs.trash.interval'
       expect(await inController(pod, 'curl', '-fsS', url)).toContain('>77<')
@@ -339,8 +431,10 @@ describe('a new installation without Kerberos', { timeout: LIMIT_MS }, () => {
     name => expectRoutine(() => hdfs.kubectl('rollout', 'restart', `statefulset/${name}`)),
   )
 
-  test('a rolling restart of all StatefulSets at once', () =>
-    expectRoutine(() => hdfs.kubectl('rollout', 'restart', 'statefulset')))
+  test('a rolling restart of all StatefulSets at once', async () => {
+    await expectRoutine(() => hdfs.kubectl('rollout', 'restart', 'statefulset'))
+    await expectDataNodesRestartedLast()
+  })
 
   test('a second rollout does not stop the only running NameNode', () =>
     expectRoutine(async () => {
@@ -413,7 +507,7 @@ describe('a new installation without Kerberos', { timeout: LIMIT_MS }, () => {
   test('the NameNodes find a Service that has a new address', async () => {
     const name = 'baton-journalnode-2'
     await hdfs.kubectl('delete', 'service', name)
-    await hdfs.apply()
+    await hdfs.upgrade()
     const ip = await hdfs.kubectl('get', 'service', name, '--output=jsonpath={.spec.clusterIP}')
     for (const pod of NAMENODES) {
       const isFound = async () =>
@@ -457,10 +551,13 @@ describe('a new installation without Kerberos', { timeout: LIMIT_MS }, () => {
 
   test('the standby takes over from a node that has lost its power', expectTakeoverAfterPowerLoss)
 
-  test('a node that is lost with a DNS pod is replaced within 30 s, and a client with the agent follows', async () => {
+  test('a node that is lost with a DNS pod is replaced within 30 s, and a restricted pod follows with the agent', async ({
+    onTestFinished,
+  }) => {
     const { active, standby } = await hdfs.roles()
     const node = await hdfs.nodeOf(active)
-    const inApplication = await startSamplePod()
+    const inApplication = await startApplication(testbed)
+    onTestFinished(await installAgent(testbed), LIMIT_MS)
     const writing = inApplication('hdfs dfs -mkdir /many $(seq -f /many/%g 2000)')
     const count = (pod: string) =>
       hdfs.exec(pod, 'curl', '-fs', 'localhost:9870/webhdfs/v1/many?op=GETFILESTATUS')
@@ -471,7 +568,14 @@ describe('a new installation without Kerberos', { timeout: LIMIT_MS }, () => {
       await until(`${standby} is active`, () => hdfs.isActive(standby), { everyMs: 500 })
     })
     expect.soft(performance.now() - beganMs).toBeLessThan(30_000)
-    expect.soft((await count(standby)).stdout).not.toContain('"childrenNum":2000')
+    const countFolders = async () =>
+      Number(/"childrenNum":(\d+)/.exec((await count(standby)).stdout)?.[1])
+    const atTakeover = await countFolders()
+    expect(atTakeover).toBeLessThan(2000)
+    await until('the pod writes again', async () => (await countFolders()) > atTakeover, PATIENCE)
+    process.stdout.write(
+      `the pod wrote again after ${Math.round(performance.now() - beganMs)} ms\n`,
+    )
     await writing
     // Without the agent, the client would wait for its RPC timeout.
     expect.soft(performance.now() - beganMs).toBeLessThan(120_000)
@@ -481,11 +585,22 @@ describe('a new installation without Kerberos', { timeout: LIMIT_MS }, () => {
     await expectNothingLost()
   })
 
-  test('the sample fencing script switches off a node that is cut off, and its check does not', async () => {
-    const switches = startSwitches(cluster, teardown)
+  test('with fencing, a rollout and deletions with a short grace period switch off no node', async () => {
+    switches = startSwitches(cluster, teardown)
     await hdfs.kubectl('create', 'secret', 'generic', 'power-switches', ...describeSwitches(NODES))
-    hdfs.enable('fencing')
-    await expectRoutine(() => hdfs.apply())
+    await expectRoutine(() => hdfs.upgrade({ fencing: { enabled: true } }))
+    await expectRoutine(() => hdfs.kubectl('rollout', 'restart', 'statefulset/namenode'))
+    for (const options of [['--grace-period=1'], ['--grace-period=0', '--force']]) {
+      const { active } = await hdfs.roles()
+      await hdfs.kubectl('delete', 'pod', active, ...options)
+      await client.untilWrites()
+      await hdfs.settle()
+    }
+    await expectNothingLost()
+    expect(switches.log).toBe('')
+  })
+
+  test('the sample fencing script switches off a node that is cut off, and its check does not', async () => {
     const { active, standby } = await hdfs.roles()
     const node = await hdfs.nodeOf(active)
     const checked = await hdfs.exec(standby, 'baton', 'fence', 'test')
@@ -503,12 +618,56 @@ describe('a new installation without Kerberos', { timeout: LIMIT_MS }, () => {
     await expectNothingLost()
   })
 
+  test('a third NameNode is added, takes over, and is removed', async () => {
+    // `baton status` reports a fault while a listed NameNode does not run.
+    await hdfs.upgrade({ namenode: { listed: 3 } })
+    await hdfs.kubectl('rollout', 'status', 'statefulset', '--timeout=15m')
+    await expectRoutine(() => hdfs.upgrade({ namenode: { replicas: 3 } }))
+    // The writer has not restarted, so it waits until a NameNode that it knows is active again.
+    await inController('namenode-0', 'baton', 'switchover', 'namenode-2')
+    expect(await asClient('hdfs dfs -cat /first-file')).toBe('namenode-0\n')
+    await hdfs.upgrade({ namenode: { replicas: 2 } })
+    await hdfs.kubectl('wait', '--for=delete', 'pod/namenode-2', '--timeout=5m')
+    await expectRoutine(() => hdfs.upgrade({ namenode: { listed: 0 } }))
+  })
+
+  // No later case restarts the DataNodes. Hadoop would not give an open file two replicas in zone a.
+  test("the DataNodes' racks are the zones of their nodes", async () => {
+    await expectRoutine(() => hdfs.upgrade({ racks: { enabled: true } }))
+    const topology = await asClient('hdfs dfsadmin -printTopology')
+    expect(topology).toMatch(/^Rack: \/a\n( +10\.244\.[12]\..*\n){2}\nRack: \/b\n +10\.244\.3\./)
+  })
+
+  test('a DataNode is removed only when its blocks are elsewhere, also those of open files', async () => {
+    await cluster.switchOn('node4')
+    await expectRoutine(() => hdfs.upgrade({ datanode: { replicas: 4 } }))
+    // The first replica of a block is on the writer's own DataNode.
+    const inLast = (script: string) => hdfs.kubectl('exec', 'datanode-3', '--', 'sh', '-ec', script)
+    await inLast('hdfs dfs -D dfs.replication=1 -put /etc/hostname /only-replica')
+    const writing = inLast(`{ seq 100000; until [ -e /tmp/close ]; do sleep 1; done; } |
+      hdfs dfs -D dfs.replication=2 -put -d - /open-file`)
+    const hasBlock = async () =>
+      /Under Construction Block/.test(
+        await asClient('hdfs fsck / -openforwrite -files -blocks | grep -A3 ^/open-file || true'),
+      )
+    await until('the open file has a block', hasBlock, PATIENCE)
+
+    const shrinking = hdfs.upgrade({ datanode: { replicas: 3 } })
+    const readLog = () => hdfs.kubectl('logs', '--selector=job-name=baton-decommission')
+    await expect
+      .poll(readLog, { interval: 5000, timeout: 600_000 })
+      .toContain('the open file /open-file has a block on a DataNode that leaves')
+    await inLast('touch /tmp/close')
+    await Promise.all([writing, shrinking])
+    await hdfs.kubectl('wait', '--for=delete', 'pod/datanode-3', '--timeout=5m')
+    expect(await asClient('hdfs dfs -cat /only-replica')).toBe('datanode-3\n')
+    expect(await asClient('hdfs dfs -cat /open-file | tail -n 1')).toBe('100000\n')
+    await expectNothingLost()
+  })
+
   test('the ensemble grows to five servers', async () => {
-    await Promise.all(['node4', 'node5'].map(node => cluster.switchOn(node)))
-    hdfs.edit('server.yaml', 'replicas: 3', 'replicas: 5')
-    hdfs.edit('zoo.cfg', /^#(server\.)/gm, '$1')
-    hdfs.edit('core-site.xml', 'baton-server-3:2181', '$&,baton-server-4:2181,baton-server-5:2181')
-    await expectRoutine(() => hdfs.apply())
+    await cluster.switchOn('node5')
+    await expectRoutine(() => hdfs.upgrade({ server: { replicas: 5 } }))
     expect(await inController('namenode-0', 'baton', 'status')).toContain('5 of 5')
   })
 })

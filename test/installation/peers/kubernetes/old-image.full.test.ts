@@ -1,12 +1,12 @@
 /*
  * Kubernetes stops a NameNode even if its switchover is refused. This test checks that the pause for
- * safe mode then keeps the blocks that are newer than an old image. BATON_KUBERNETES works as in
- * `kubernetes.full.test.ts`.
+ * safe mode then keeps the blocks that are newer than an old image, and that the chart's restore does
+ * too. BATON_KUBERNETES works as in `kubernetes.full.test.ts`.
  */
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
 import { Teardown, until } from '../../../support/child.ts'
 import { NAMENODES, PATIENCE } from './installation.ts'
-import type { Installation } from './installation.ts'
+import type { Installation, Values } from './installation.ts'
 import { findObstacle } from './programs.ts'
 import { Testbed } from './testbed.ts'
 
@@ -21,25 +21,29 @@ const OLD_REPLICAS = 3
 const NEWER_REPLICAS = 6
 const SLOWLY = { interval: 3000, timeout: 300_000 }
 /** Step 4 of "Start from an old image". The short extension only saves time. */
-const SETTINGS = `
-  <property><name>dfs.namenode.safemode.min.datanodes</name><value>3</value></property>
-  <property><name>dfs.namenode.safemode.extension</name><value>10000</value></property>`
+const SETTINGS = {
+  'dfs.namenode.safemode.min.datanodes': 3,
+  'dfs.namenode.safemode.extension': 10_000,
+}
 
 const obstacle = findObstacle()
 const teardown = new Teardown()
+let testbed: Testbed
 let hdfs: Installation
 
 beforeEach(({ skip }) => skip(obstacle !== undefined, obstacle))
 afterAll(() => teardown.run())
 beforeAll(async () => {
   if (obstacle !== undefined) return
-  const testbed = await Testbed.start(teardown)
-  await testbed.emptyNamespace()
-  hdfs = testbed.copyManifests('old-image')
-  hdfs.enable('datanodes')
-  hdfs.edit('hdfs-site.xml', '</configuration>', `${SETTINGS}$&`)
-  await hdfs.installAndStoreFile()
+  testbed = await Testbed.start(teardown)
 }, LIMIT_MS)
+
+async function install(values: Values): Promise<void> {
+  hdfs = await testbed.prepare()
+  hdfs.set(values)
+  await hdfs.install()
+  await hdfs.storeFirstFile()
+}
 
 async function countReplicas(): Promise<number> {
   const count = `find data -path '*/finalized/*' -name 'blk_*' ! -name '*.meta' | wc -l`
@@ -143,6 +147,7 @@ test(
   'after a start from an old image, the newer blocks survive the deletion of a pod and a rollout, until baton resume --force',
   { timeout: LIMIT_MS },
   async () => {
+    await install({ namenode: { hdfsSite: SETTINGS } })
     await backUpMetadata()
     await hdfs.inNameNode('namenode-0', 'hdfs dfs -put /etc/passwd /etc/group /')
     await expect.poll(countReplicas, SLOWLY).toBe(OLD_REPLICAS + NEWER_REPLICAS)
@@ -159,5 +164,56 @@ test(
     await hdfs.settle()
     await expect.poll(reportAndCountReplicas, SLOWLY).toBe(OLD_REPLICAS)
     await hdfs.inNameNode('namenode-0', 'hdfs dfs -cp /first-file /second-file')
+  },
+)
+
+/** Runs the CronJob once, and returns the name of the backup. */
+async function backUp(job: string): Promise<string> {
+  await hdfs.kubectl('create', 'job', job, '--from=cronjob/baton-backup')
+  await hdfs.kubectl('wait', `job/${job}`, '--for=condition=Complete', '--timeout=5m')
+  return /saved the backup (\w+)/.exec(await hdfs.kubectl('logs', `job/${job}`))?.[1] ?? ''
+}
+
+test(
+  'a backup is restored after the loss of all volumes of the NameNodes and JournalNodes, and newer blocks are kept',
+  { timeout: LIMIT_MS },
+  async () => {
+    await install({ backup: { claim: 'data-backups', keep: 1 } })
+    await testbed.cluster.apply({
+      apiVersion: 'v1',
+      kind: 'PersistentVolumeClaim',
+      metadata: { name: 'data-backups', namespace: hdfs.namespace },
+      spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
+    })
+    await backUp('first')
+    const checkpoint = ['-safemode enter', '-saveNamespace', '-safemode leave']
+    for (const step of checkpoint) await hdfs.inNameNode('namenode-0', `hdfs dfsadmin ${step}`)
+    const name = await backUp('second')
+    expect(await hdfs.inVolume('backups', 'ls -d *Z')).toBe(`${name}\n`)
+    await hdfs.inNameNode('namenode-0', 'hdfs dfs -put /etc/passwd /etc/group /')
+    await expect.poll(countReplicas, SLOWLY).toBe(OLD_REPLICAS + NEWER_REPLICAS)
+
+    await hdfs.upgrade({ stop: ['datanode', 'namenode'] })
+    const stopped = '--selector=app in (datanode,namenode)'
+    await hdfs.kubectl('wait', '--for=delete', 'pod', stopped, '--timeout=5m')
+    await hdfs.kubectl('delete', 'pvc,pod', '--selector=app in (namenode,baton-journalnode)')
+    await hdfs.kubectl('rollout', 'status', 'statefulset/baton-journalnode', '--timeout=5m')
+
+    const backup = { restore: name }
+    await expect(hdfs.upgrade({ backup, stop: [] })).rejects.toThrow('Keep stop=[datanode]')
+    await hdfs.upgrade({ backup, stop: ['datanode'] })
+    await resume()
+    const { active } = await hdfs.roles()
+    await hdfs.upgrade({ stop: [] })
+    await expect.poll(status, SLOWLY).toContain(`newer than the namespace of ${active}`)
+    await hdfs.kubectl('rollout', 'status', 'statefulset/datanode', '--timeout=5m')
+    expect(await reportAndCountReplicas()).toBe(OLD_REPLICAS + NEWER_REPLICAS)
+
+    await hdfs.inNameNode(active, `hdfs dfsadmin -fs hdfs://${active}:8020 -safemode forceExit`)
+    await expect.poll(reportAndCountReplicas, SLOWLY).toBe(OLD_REPLICAS)
+    await hdfs.upgrade({ backup: { restore: '' } })
+    await hdfs.settle()
+    await hdfs.inNameNode('namenode-0', 'hdfs dfs -cp /first-file /second-file')
+    expect(await hdfs.inNameNode('namenode-0', 'hdfs dfs -cat /second-file')).toBe('namenode-0\n')
   },
 )

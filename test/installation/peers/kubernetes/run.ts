@@ -11,7 +11,7 @@ const ACTIONS: Readonly<Record<string, (cluster: Cluster, node: string) => Promi
     process.stdout.write('Building the images and starting the hosts. This takes a few minutes.\n')
     await cluster.start(() => pushStandIns(cluster))
     process.stdout.write(
-      `Three nodes are ready, and the registry is ${REGISTRY}. For kubectl and podman, run:\n` +
+      `Three nodes are ready, and the registry is ${REGISTRY}. For helm, kubectl and podman, run:\n` +
         `export PATH=${cluster.folder}/bin:$PATH\n`,
     )
   },

@@ -4,7 +4,7 @@ import type { Teardown } from '../../../support/child.ts'
 import { ROOT, temporaryDirectory } from '../../../support/paths.ts'
 import { buildDeb } from '../../systemd/packages.ts'
 import { CLIENT_NAMESPACE } from './client.ts'
-import { Cluster } from './cluster.ts'
+import { Cluster, REGISTRY } from './cluster.ts'
 import { pushBaton, pushStandIns } from './images.ts'
 import { Installation, NAMESPACE } from './installation.ts'
 
@@ -38,23 +38,26 @@ export class Testbed {
     return testbed
   }
 
-  async emptyNamespace(): Promise<void> {
-    const { cluster } = this
-    await cluster.kubectl([
-      'delete',
-      'namespace',
-      NAMESPACE,
-      CLIENT_NAMESPACE,
-      '--ignore-not-found',
-    ])
-    await cluster.kubectl(['create', 'namespace', NAMESPACE])
+  get image(): string {
+    return `${REGISTRY}/baton-ha:${this.tag}`
   }
 
-  /** Returns a new copy of this checkout's manifests, which names this checkout's image. */
-  copyManifests(name: string): Installation {
-    cpSync(join(ROOT, 'deploy'), join(this.scratch, name), { recursive: true })
-    const copy = new Installation(this.cluster, join(this.scratch, name))
-    copy.useImage(this.tag)
-    return copy
+  /**
+   * Returns an installation of this checkout's image that has not begun yet. Its namespace is empty,
+   * and refuses pods below the level `restricted`.
+   */
+  async prepare(namespace = NAMESPACE): Promise<Installation> {
+    const isFirst = namespace === NAMESPACE
+    const namespaces = isFirst ? [namespace, CLIENT_NAMESPACE] : [namespace]
+    await this.cluster.kubectl(['delete', 'namespace', ...namespaces, '--ignore-not-found'])
+    for (const name of namespaces) await this.cluster.kubectl(['create', 'namespace', name])
+    const hdfs = new Installation(this.cluster, namespace, {
+      images: { baton: this.image },
+      client: { namespaces },
+      rolloutPolicy: { enabled: true },
+    })
+    const level = 'pod-security.kubernetes.io/enforce=restricted'
+    await hdfs.kubectl('label', 'namespace', namespace, level)
+    return hdfs
   }
 }

@@ -8,6 +8,7 @@ ENTRYPOINT ["/catatonit", "-P"]
 FROM debian:bookworm-slim AS hadoop
 COPY java /opt/java
 COPY lib /opt/hadoop/lib
+COPY httpfs /opt/hadoop/httpfs
 COPY hdfs /usr/local/bin/
 COPY log4j.properties /opt/hadoop/etc/hadoop/
 RUN useradd --uid 1000 --gid users --home-dir /opt/hadoop hadoop && /opt/java/bin/java -Xshare:dump

@@ -11,7 +11,7 @@ import { isRefused } from '../../facts/answers.ts'
 import type { Answer, Daemon } from '../../facts/facts.ts'
 import type { Pod } from '../evidence/pod-names.ts'
 
-/** The names of the containers in the manifests of `deploy/container`. */
+/** The names of the containers in the chart of `deploy/container`. */
 const CONTAINERS: Readonly<Record<Daemon, string>> = {
   server: 'server',
   journalnode: 'journalnode',

@@ -21,7 +21,7 @@ export function adviseTailing(view: View, node: NameNodeFacts): string {
     : `if this cluster writes all the time, set ${keysText(FREQUENT_ROLLS)} for the NameNodes`
   const change = `read the risks under "A busy cluster" in deploy/operation.md, and ${keys}`
   if (runsInPods(view))
-    return `${change}, and run ${cmd`kubectl apply -k`}, which restarts the pods`
+    return `${change} in the chart's values, and run ${cmd`helm upgrade`}, which restarts the pods`
   const first = isInProgress ? `${change}, and ${RESTART_JOURNAL_NODES}` : change
   return `${first}. Then on ${node.host}: stop the NameNode process of ${node.id}, and run ${startCommandFor(view, node)}`
 }

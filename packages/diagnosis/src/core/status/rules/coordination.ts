@@ -355,7 +355,7 @@ export const COORDINATION_SERVER_RULES = defineRules([
       const why = `${change}, and the configuration of this host ${faults.join(' and ')}`
       const members = coordinationServers.map(({ address }) => address).join(',')
       const how = runsInPods(view)
-        ? `core-site.xml, then run ${cmd`kubectl apply -k`}`
+        ? `core-site.xml. The chart derives that key from server.replicas, which ${cmd`helm upgrade`} changes`
         : 'core-site.xml of all hosts, then restart the controllers one after the other'
       const meanwhile =
         isFollowed && !runsJava(view, 'zkfc')

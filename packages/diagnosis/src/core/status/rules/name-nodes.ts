@@ -131,7 +131,7 @@ function adviseRecovery(view: View, node: NameNodeFacts): string {
       : ''
   if (elsewhere === address) return first + adviseOnSilence(view, node)
   const otherwise = podOf(view, host)
-    ? `Otherwise the other pods still have older site files: ${cmd`kubectl apply -k`} replaces them`
+    ? `Otherwise the other pods still have older site files: ${cmd`kubectl rollout status statefulset`} waits until they are replaced`
     : `Otherwise, on ${host}: ${startCommandFor(view, node)}, and restart all controllers`
   return `the controllers expect it at ${elsewhere}. If that is right, correct hdfs-site.xml of this host. ${otherwise}`
 }

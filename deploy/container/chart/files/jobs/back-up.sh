@@ -1,0 +1,33 @@
+#!/bin/bash
+# Saves the active NameNode's newest image with its file VERSION in a new folder of /backups, and
+# keeps the newest $1 backups. $2 is the nameservice, and the other arguments are its NameNodes.
+set -euo pipefail
+keep=$1 nameservice=$2
+shift 2
+# An image has all file names, and the master keys of delegation tokens.
+umask 077
+cd /backups
+part=$PWD/.part
+
+for id; do
+  if [[ $(hdfs haadmin -getServiceState "$id") == active ]]; then active=$id; else other=$id; fi
+done
+: "${active:?no NameNode is active}"
+
+# This pod pretends to be a new standby, which gets the image and VERSION.
+rm -rf "$part"
+POD_NAME=$other hdfs namenode -D "dfs.ha.namenodes.$nameservice=$other,$active" \
+  -D dfs.namenode.name.dir="file://$part" -bootstrapStandby -nonInteractive -skipSharedEditsCheck
+name=$(date -u +%Y%m%dT%H%M%SZ)
+sync "$part"/current/*
+mv "$part/current" "$name"
+rm -rf "$part"
+sync .
+
+# The backups of a lost file system must not give way to those of a new, empty one.
+namespace=$(grep ^namespaceID= "$name/VERSION")
+grep -lFx "$namespace" [0-9]*Z/VERSION | head -n "-$keep" | while read -r file; do
+  rm -r "${file%/VERSION}"
+done
+echo "saved the backup $name. These backups exist:"
+grep -H ^namespaceID= [0-9]*Z/VERSION

@@ -1,0 +1,237 @@
+{{/* The metadata of a role's pods, and the fields of their spec that all roles have. */}}
+{{- define "baton.pod" -}}
+{{- $values := include "baton.values" . | fromJson }}
+{{- $name := include "baton.name" . -}}
+metadata:
+  labels: { app: {{ $name }} }
+  {{- with $values.podAnnotations }}
+  annotations: {{ toJson . }}
+  {{- end }}
+spec:
+  {{- include "baton.podSpec" . | nindent 2 }}
+{{- end }}
+
+{{- define "baton.podSpec" -}}
+{{- $root := index . 0 }}{{ $role := index . 1 }}
+{{- $values := include "baton.values" . | fromJson }}
+{{- $name := include "baton.name" . }}
+{{- $user := ternary 65534 1000 (eq $role "prometheus") -}}
+automountServiceAccountToken: false
+enableServiceLinks: false
+securityContext:
+  runAsNonRoot: true
+  runAsUser: {{ $user }}
+  runAsGroup: {{ $user }}
+  fsGroup: {{ $user }}
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: { type: RuntimeDefault }
+{{- with $root.Values.images.pullSecrets }}
+imagePullSecrets:
+  {{- range . }}
+  - name: {{ quote . }}
+  {{- end }}
+{{- end }}
+{{- range $field := list "nodeSelector" "tolerations" "priorityClassName" }}
+{{- with get $values $field }}
+{{ $field }}: {{ toJson . }}
+{{- end }}
+{{- end }}
+{{- if or $values.nodeAffinity $values.storage }}
+affinity:
+  {{- with $values.nodeAffinity }}
+  nodeAffinity: {{ toJson . }}
+  {{- end }}
+  {{- if $values.storage }}
+  podAntiAffinity:
+    requiredDuringSchedulingIgnoredDuringExecution:
+      - topologyKey: kubernetes.io/hostname
+        labelSelector:
+          matchLabels: { app: {{ $name }} }
+    preferredDuringSchedulingIgnoredDuringExecution:
+      - weight: 100
+        podAffinityTerm:
+          topologyKey: topology.kubernetes.io/zone
+          labelSelector:
+            matchLabels: { app: {{ $name }} }
+  {{- end }}
+{{- end }}
+{{- end }}
+
+{{/*
+The fields that all containers of Baton and Hadoop have. It ends within `volumeMounts`, so that the
+caller can add more. The further argument has `program` (baton or hadoop), and may have `env` and
+`resources`.
+*/}}
+{{- define "baton.container" -}}
+{{- $root := index . 0 }}{{ $role := index . 1 }}{{ $own := index . 2 }}
+{{- $values := include "baton.values" . | fromJson }}
+{{- $isHadoop := eq $own.program "hadoop" }}
+{{- $hasKerberos := $root.Values.kerberos.enabled }}
+{{- $hasTls := and $root.Values.tls.secret (ne $role "server") }}
+{{- $env := $own.env | default dict }}
+{{- if $isHadoop }}
+  {{- $_ := set $env "HADOOP_CONF_DIR" "/opt/hadoop/etc/hadoop" }}
+  {{- /* The superuser, as whom the controller calls. In the image of Hadoop 3.5, user 1000 has another name. */}}
+  {{- $_ := set $env "HADOOP_USER_NAME" "hadoop" }}
+  {{- with $values.heap }}{{ $_ := set $env "HADOOP_HEAPSIZE_MAX" . }}{{ end }}
+{{- end }}
+{{- /* Commands log in with the keytab. */}}
+{{- if and $hasKerberos $isHadoop }}
+  {{- $_ := set $env "KRB5KEYTAB" "/etc/keytabs/keytab" }}
+  {{- $_ := set $env "KRB5PRINCIPAL" (include "baton.principal" (list $root (include "baton.login" .))) }}
+{{- else if and $hasKerberos (eq (include "baton.login" .) "namenode") }}
+  {{- $_ := set $env "KRB5_CLIENT_KTNAME" "/etc/keytabs/keytab" }}
+  {{- $_ := set $env "KRB5CCNAME" "MEMORY:" }}
+  {{- $server := include "baton.principal" (list $root "server") }}
+  {{- $_ := set $env "CLIENT_JVMFLAGS" (print "-Djava.security.auth.login.config=/etc/hadoop/conf/jaas.conf -Dzookeeper.server.principal=" $server) }}
+{{- end }}
+{{- range $name, $value := $values.env }}{{ $_ := set $env $name $value }}{{ end -}}
+image: {{ ternary (quote $root.Values.images.hadoop) (include "baton.image" $root) $isHadoop }}
+env:
+  - name: POD_NAMESPACE
+    valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
+  {{- if eq $role "namenode" }}
+  - name: POD_NAME
+    valueFrom: { fieldRef: { fieldPath: metadata.name } }
+  - name: NODE_NAME
+    valueFrom: { fieldRef: { fieldPath: spec.nodeName } }
+  {{- end }}
+  {{- if $hasTls }}
+  - name: TLS_PASSWORD
+    valueFrom:
+      secretKeyRef:
+        name: {{ $root.Values.tls.passwordSecret | default $root.Values.tls.secret | quote }}
+        key: password
+  {{- end }}
+  {{- range $name, $value := $env }}
+  - { name: {{ toJson $name }}, value: {{ include "baton.text" $value | toJson }} }
+  {{- end }}
+resources: {{ $own.resources | default $values.resources | toJson }}
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: {{ not $isHadoop }}
+  capabilities: { drop: [ALL] }
+volumeMounts:
+  - { name: configuration, mountPath: {{ ternary "/etc/baton" "/etc/hadoop/conf" (eq $role "server") }} }
+  {{- if $isHadoop }}
+  {{- /* The image's other files stay, such as log4j.properties. */}}
+  {{- range $file := concat (list "core-site.xml" "hdfs-site.xml") (ternary (list "ssl-server.xml" "ssl-client.xml") list (not (empty $hasTls))) }}
+  - { name: configuration, mountPath: /opt/hadoop/etc/hadoop/{{ $file }}, subPath: {{ $file }} }
+  {{- end }}
+  {{- end }}
+  {{- if $hasKerberos }}
+  - { name: configuration, mountPath: /etc/krb5.conf, subPath: krb5.conf }
+  - { name: keytab, mountPath: /etc/keytabs }
+  {{- end }}
+  {{- if $hasTls }}
+  - { name: tls, mountPath: /etc/tls }
+  {{- end }}
+  {{- range $values.volumeMounts }}
+  - {{ toJson . }}
+  {{- end }}
+{{- end }}
+
+{{/* The role whose keytab a role uses. JournalNodes answer only the NameNodes' principal. */}}
+{{- define "baton.login" -}}
+{{- $role := index . 1 }}
+{{- ternary "namenode" $role (has $role (list "console" "jobs")) }}
+{{- end }}
+
+{{/* The volumes that "baton.container" mounts. The caller can add more. */}}
+{{- define "baton.volumes" -}}
+{{- $root := index . 0 }}{{ $role := index . 1 }}
+{{- $configMap := include "baton.name" . }}
+{{- if ne $role "jobs" }}
+  {{- $configMap = include "baton.configMap" (list $root (include "baton.login" .)) }}
+{{- end -}}
+volumes:
+  - name: configuration
+    configMap: { name: {{ $configMap }}, defaultMode: 365 } # 0555
+  {{- if $root.Values.kerberos.enabled }}
+  - name: keytab
+    secret:
+      secretName: {{ quote $root.Values.kerberos.secret }}
+      items: [{ key: {{ include "baton.login" . }}.keytab, path: keytab, mode: 288 }] # 0440
+  {{- end }}
+  {{- if and $root.Values.tls.secret (ne $role "server") }}
+  - name: tls
+    secret: { secretName: {{ quote $root.Values.tls.secret }}, defaultMode: 288 } # 0440
+  {{- end }}
+  {{- range (include "baton.values" . | fromJson).volumes }}
+  - {{ toJson . }}
+  {{- end }}
+{{- end }}
+
+{{/* Only the containers that call the API server get the pod's token. */}}
+{{- define "baton.accountVolume" -}}
+- name: account
+  projected:
+    sources:
+      - serviceAccountToken: { path: token }
+      - configMap: { name: kube-root-ca.crt }
+{{- end }}
+
+{{- define "baton.accountMount" -}}
+- { name: account, mountPath: /var/run/secrets/kubernetes.io/serviceaccount }
+{{- end }}
+
+{{/* The ports of a container. The further arguments are their names. */}}
+{{- define "baton.containerPorts" -}}
+{{- $ports := include "baton.ports" . | fromYaml -}}
+ports:
+  {{- range slice . 2 }}
+  - { name: {{ . }}, containerPort: {{ get $ports . }} }
+  {{- end }}
+{{- end }}
+
+{{- define "baton.claimSpec" -}}
+{{- $values := include "baton.values" . | fromJson -}}
+accessModes: [ReadWriteOnce]
+{{- with $values.storageClass }}
+storageClassName: {{ quote . }}
+{{- end }}
+resources:
+  requests: { storage: {{ $values.storage }} }
+{{- end }}
+
+{{/* A role's StatefulSet, up to the containers of its pods. */}}
+{{- define "baton.statefulSet" -}}
+{{- $root := index . 0 }}{{ $role := index . 1 }}
+{{- $values := include "baton.values" . | fromJson }}
+{{- $name := include "baton.name" . -}}
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: {{ $name }}
+  # For the checks of the next upgrade.
+  annotations:
+    baton-ha/replicas: {{ quote $values.replicas }}
+    baton-ha/storage: {{ include "baton.storage" . | quote }}
+spec:
+  serviceName: {{ $name }}
+  replicas: {{ ternary 0 $values.replicas (has $role $root.Values.stop) }}
+  {{- if eq $role "server" }}
+  ordinals: { start: 1 }
+  {{- end }}
+  # A pod may need the others to become ready, and must start even if the first pod's node is gone.
+  podManagementPolicy: Parallel
+  minReadySeconds: 3 # See rollout-policy.yaml.
+  updateStrategy:
+    type: RollingUpdate
+    rollingUpdate: { partition: {{ ternary $values.replicas 0 (not (empty $values.holdRollout)) }} }
+  selector:
+    matchLabels: { app: {{ $name }} }
+  volumeClaimTemplates:
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata: { name: data }
+      spec:
+        {{- include "baton.claimSpec" . | nindent 8 }}
+  template:
+    {{- include "baton.pod" . | nindent 4 }}
+{{- end }}
+
+{{- define "baton.storage" -}}
+{{- $values := include "baton.values" . | fromJson -}}
+{{ $values.storage }} of {{ $values.storageClass | default "the default class" }}
+{{- end }}

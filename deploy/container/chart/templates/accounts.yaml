@@ -1,0 +1,60 @@
+{{- $nameNode := include "baton.name" (list . "namenode") }}
+{{- $dataNode := include "baton.name" (list . "datanode") }}
+{{- range list $nameNode $dataNode }}
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: {{ . }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: {{ . }}
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ . }} }
+subjects:
+  - { kind: ServiceAccount, name: {{ . }} }
+{{- end }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: {{ $dataNode }}
+rules:
+  # For await-namenodes.sh.
+  - { apiGroups: [apps], resources: [statefulsets], resourceNames: [{{ $nameNode }}], verbs: [get] }
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: {{ $nameNode }}
+rules:
+  # For target-node.sh. The rule stays without fencing, because old pods need it during that rollout.
+  - apiGroups: ['']
+    resources: [pods]
+    resourceNames: {{ include "baton.pods" (list . "namenode") | splitList " " | toJson }}
+    verbs: [get]
+  {{- if .Values.activeService.enabled }}
+  # For claim-service.sh.
+  - { apiGroups: [''], resources: [services], resourceNames: [{{ $nameNode }}-active], verbs: [patch] }
+  {{- end }}
+  {{- if .Values.racks.enabled }}
+  # For rack.sh, like the next two objects.
+  - { apiGroups: [''], resources: [pods], verbs: [list] }
+{{- $name := include "baton.globalName" (list . "racks") }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: {{ $name }}
+rules:
+  - { apiGroups: [''], resources: [nodes], verbs: [get] }
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: {{ $name }}
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: {{ $name }} }
+subjects:
+  - { kind: ServiceAccount, name: {{ $nameNode }}, namespace: {{ quote .Release.Namespace }} }
+  {{- end }}

@@ -1,0 +1,45 @@
+{{- /*
+A NameNode gives clients the address from which a DataNode calls it, so the cluster must not
+masquerade the traffic from pods to Services.
+*/}}
+{{- $role := list . "datanode" }}
+{{- $scheme := ternary "https" "http" (or .Values.kerberos.enabled (not (empty .Values.tls.secret))) }}
+{{- $waitSeconds := int .Values.datanode.waitSeconds }}
+{{- include "baton.statefulSet" $role }}
+      serviceAccountName: {{ include "baton.name" $role }}
+      terminationGracePeriodSeconds: {{ add $waitSeconds 60 }}
+      containers:
+        - name: datanode
+          {{- if and .Values.kerberos.enabled (not .Values.tls.secret) }}
+          command: [sh, -ec]
+          args:
+            - |
+              keytool -genkeypair -keyalg RSA -dname CN=datanode -validity 3650 \
+                -keystore /tmp/web.jks -storetype jks -storepass no-secret -keypass no-secret
+              exec hdfs datanode
+          {{- else }}
+          command: [hdfs, datanode]
+          {{- end }}
+          {{- include "baton.container" (append $role (dict "program" "hadoop")) | nindent 10 }}
+            - { name: data, mountPath: /var/lib/hadoop }
+            {{- include "baton.accountMount" . | nindent 12 }}
+          {{- include "baton.containerPorts" (list . "datanode" "data" "http") | nindent 10 }}
+          lifecycle:
+            preStop:
+              exec:
+                command:
+                  - /etc/hadoop/conf/await-namenodes.sh
+                  - {{ include "baton.name" (list . "namenode") }}
+                  - {{ quote $waitSeconds }}
+          # Ready once the active NameNode has answered a heartbeat. The ports open long before that.
+          readinessProbe:
+            exec:
+              command:
+                - sh
+                - -c
+                - >-
+                  curl -kfsm 4 '{{ $scheme }}://localhost:{{ include "baton.webPort" $role }}/jmx?get=Hadoop:service=DataNode,name=DataNodeInfo::BPServiceActorInfo'
+                  | grep -q 'NamenodeHaState[^a-z]*active'
+            timeoutSeconds: 5
+      {{- include "baton.volumes" $role | nindent 6 }}
+        {{- include "baton.accountVolume" . | nindent 8 }}

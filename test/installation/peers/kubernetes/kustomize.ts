@@ -1,0 +1,51 @@
+/** Installs release 0.12.0, the last one with manifests for kustomize, and moves it to the chart. */
+import { appendFileSync, cpSync, mkdirSync } from 'node:fs'
+import { join } from 'node:path'
+import { mustRun } from '../../../support/child.ts'
+import { ROOT } from '../../../support/paths.ts'
+import { KUSTOMIZE_COMMIT as COMMIT } from '../../chart.ts'
+import { debOfCommit } from '../../systemd/packages.ts'
+import { CLIENT_NAMESPACE } from './client.ts'
+import { pushBaton } from './images.ts'
+import type { Installation } from './installation.ts'
+import type { Testbed } from './testbed.ts'
+
+/** An operator's change of the controller's container. */
+const OWN_PATCH = `patches:
+  - target: { kind: StatefulSet, name: namenode }
+    patch: |
+      - { op: add, path: /spec/template/spec/initContainers/0/env/-, value: { name: OWN, value: a } }
+`
+
+export async function installWithKustomize(testbed: Testbed, hdfs: Installation): Promise<void> {
+  const { cluster } = testbed
+  const older = join(testbed.scratch, 'older')
+  const manifests = join(older, 'deploy/container/kubernetes')
+  const tag = `commit-${COMMIT}`
+  mkdirSync(older)
+  const script = `git -C "$0" archive ${COMMIT} deploy | tar -xC ${older}; cd ${manifests}
+    sed -i 's/newTag: 0.12.0/newTag: ${tag}/; s|# \\(- components/datanodes\\)|\\1|' kustomization.yaml
+    sed -i 's/[.]hdfs[.]svc/.${hdfs.namespace}.svc/' client/hdfs-site.xml`
+  await mustRun(['sh', '-ec', script, ROOT])
+  appendFileSync(join(manifests, 'kustomization.yaml'), OWN_PATCH)
+
+  const packages = join(older, 'packages')
+  cpSync(await debOfCommit(COMMIT), join(packages, 'baton-ha_previous_amd64.deb'))
+  await pushBaton(cluster, {
+    dockerfile: join(older, 'deploy/container/Dockerfile'),
+    packages,
+    tag,
+  })
+  await hdfs.kubectl('apply', '--kustomize', manifests)
+  await hdfs.kubectl('rollout', 'status', 'statefulset', '--timeout=15m')
+  const settings = join(manifests, 'client')
+  await cluster.kubectl(['apply', '--kustomize', settings, '--namespace', CLIENT_NAMESPACE])
+}
+
+/** Follows the release notes, up to the step that restarts the DataNodes. */
+export async function moveToChart(hdfs: Installation): Promise<void> {
+  const sets = ['baton-server', 'baton-journalnode', 'namenode', 'datanode']
+  await hdfs.kubectl('delete', 'statefulset', ...sets, '--cascade=orphan')
+  const values = { namenode: { env: { OWN: 'a' } }, datanode: { holdRollout: true } }
+  await hdfs.upgrade(values, '--take-ownership', '--force-conflicts')
+}
