@@ -136,7 +136,7 @@ function describeProblem(member: ListedServer): string | undefined {
 
 function behindText(count: number | undefined): string {
   if (count === undefined) return 'from an earlier epoch'
-  return count === 0 ? 'up to date' : `${count} writes behind`
+  return count === 0 ? 'up to date' : `${count} ${count === 1 ? 'write' : 'writes'} behind`
 }
 
 // The functions below change the members of the ensemble with `reconfig`.

@@ -157,7 +157,7 @@ async function newestBefore(
     candidates.length === 0 && oldest !== undefined
       ? `the oldest snapshot starts at ${formatZxid(oldest.zxid)}, which is after the requested ` +
         'point'
-      : `none of ${candidates.length} snapshots can be used${problems.map(text => `; ${text}`).join('')}`
+      : ['no snapshot can be used', ...problems].join('; ')
   throw new PersistenceError(snapshots.at(-1)?.path ?? '', why)
 }
 
