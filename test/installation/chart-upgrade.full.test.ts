@@ -131,6 +131,8 @@ test('DataNodes are excluded before their removal, and until they return', async
   expect(summarize(await upgrade(four, {}))).toEqual({ excluded: host, leaving: [host] })
   expect(summarize(await upgrade(four, {}, {}))).toEqual({ excluded: host, leaving: [] })
   expect(summarize(await upgrade(four, {}, four))).toEqual({ excluded: '', leaving: [''] })
+  const stopped = { ...four, stop: ['datanode', 'namenode'] }
+  expect(summarize(await upgrade(four, {}, stopped))).toEqual({ excluded: '', leaving: [] })
 })
 
 test('a restore runs only in the upgrade that starts the NameNodes', async () => {
@@ -175,6 +177,13 @@ describe('over the pods of release 0.12.0', () => {
     expect(jobsIn(await install({}))).toEqual([])
     await expect(install({ nameservice: 'lake' })).rejects.toThrow('Set nameservice=mycluster')
     await expect(install({ datanode: { replicas: 2 } })).rejects.toThrow('datanode.replicas=3')
+  })
+
+  test('the chart does not install over data in another folder', async () => {
+    await runOldPods(false)
+    const { data } = find(running, 'ConfigMap', 'hadoop')
+    data['hdfs-site.xml'] = data['hdfs-site.xml'].replace('/hadoop/data<', '/hadoop/data,/disk2<')
+    await expect(install({})).rejects.toThrow('would not find their data')
   })
 
   test('the chart installs only with the old protection of Kerberos', async () => {

@@ -73,7 +73,7 @@ function hostsOf(objects, name: string): readonly string[] {
       selector: { 'statefulset.kubernetes.io/pod-name': pod },
       publishNotReadyAddresses: true,
       ports: expect.arrayContaining(
-        ports.map(one => ({ name: one.name, port: one.containerPort })),
+        ports.map(one => ({ name: expect.stringContaining(one.name), port: one.containerPort })),
       ),
     })
     return pod
@@ -255,6 +255,8 @@ test.for([
   [{ nameservice: 'my_cluster' }, '/nameservice'],
   [{ common: { hdfsSite: { dfs: { replication: 2 } } } }, '/common/hdfsSite/dfs'],
   [{ namenode: { hdfsSite: { 'dfs.namenode.name.dir': '/tmp' } } }, 'Remove dfs.namenode.name.dir'],
+  [{ common: { coreSite: { 'fs.permissions.umask-mode': 0o77 } } }, 'want string'],
+  [{ common: { coreSite: { 'a.limit': 2 ** 63 } } }, '/common/coreSite/a.limit'],
   [{ kerberos: { enabled: true } }, 'needs kerberos.realm'],
   [{ httpfs: { enabled: true }, kerberos: KERBEROS }, 'HttpFS needs'],
   [{ stop: ['journalnode'] }, 'Add namenode to stop'],
@@ -278,6 +280,21 @@ test('the objects of release 0.12.0 keep their names, their selectors and their 
     expect(mountsOfData(now)).toEqual(mountsOfData(old))
   }
 })
+
+// Helm merges the ports of a Service by their numbers, and leaves those that kubectl has set.
+test.for([{ kerberos: KERBEROS }, { tls: { secret: 'tls' } }])(
+  'with %j, no port of a Service keeps its name and changes its number',
+  async values => {
+    const objects = await render(values)
+    for (const { metadata, spec } of plain.filter(({ kind }) => kind === 'Service')) {
+      const { ports } = find(objects, 'Service', metadata.name).spec
+      const renumbered = ports.filter(({ name, port }) =>
+        spec.ports.some(old => old.name === name && old.port !== port),
+      )
+      expect(renumbered, metadata.name).toEqual([])
+    }
+  },
+)
 
 test('every key of release 0.12.0 keeps its value for the roles that get it', async () => {
   const site = async (name: string) => [name, await readOldManifest(name)]

@@ -14,10 +14,13 @@ namePrefix: ''
 
 # These values apply to all roles. Each role takes them too, and its own value wins.
 common:
-  # Keys of Hadoop and Baton, as in { fs.trash.interval: 1440 }.
+  # Keys of Hadoop and Baton, as in { fs.trash.interval: 1440 }. Quote a number that begins with 0
+  # or is above 10^15. The clients get these keys too. All site files are in ConfigMaps, so keep
+  # passwords in a Secret, and add that to `volumes`.
   coreSite: {}
   hdfsSite: {}
-  # Environment variables for all containers of a pod, as in { TZ: UTC }.
+  # Environment variables for all containers of a pod, as in { TZ: UTC }. They replace the chart's
+  # own, so keep -XX:+StartAttachListener if you set HDFS_NAMENODE_OPTS.
   env: {}
   storageClass: ''
   # These have the meaning and the form that they have in a pod.

@@ -70,11 +70,20 @@
   {{- end }}
 
   {{- $wantedSite := include "baton.files" (list . "namenode") | fromJson | values | join "" }}
-  {{- range $key, $default := dict "hadoop.security.authentication" "simple" "hadoop.rpc.protection" "authentication" "dfs.http.policy" "HTTP_ONLY" "dfs.namenode.kerberos.principal" "none" }}
+  {{- range $key, $default := dict "hadoop.security.authentication" "simple" "hadoop.rpc.protection" "authentication" "dfs.data.transfer.protection" "none" "dfs.http.policy" "HTTP_ONLY" "dfs.namenode.kerberos.principal" "none" }}
     {{- $old := include "baton.valueIn" (list $site $key) | default $default }}
     {{- $new := include "baton.valueIn" (list $wantedSite $key) | default $default }}
     {{- if and (ne $old $new) (not $isStopped) }}
       {{- fail (printf "The values under kerberos and tls would change %s from %s to %s, and old pods could not talk to new ones. Keep the old setting, or first upgrade with only stop=[datanode,namenode,journalnode,server], and wait until the pods are gone." $key $old $new) }}
+    {{- end }}
+  {{- end }}
+
+  {{- /* The manifests for kustomize let users choose these folders. */}}
+  {{- range $role, $key := dict "namenode" "dfs.namenode.name.dir" "journalnode" "dfs.journalnode.edits.dir" "datanode" "dfs.datanode.data.dir" }}
+    {{- $old := include "baton.valueIn" (list $site $key) }}
+    {{- $new := get (include "baton.keys" (list $ $role "hdfsSite") | fromJson) $key }}
+    {{- if and $old (ne (trimPrefix "file://" $old) (trimPrefix "file://" $new)) }}
+      {{- fail (printf "New pods would not find their data, because %s is %s, and the chart uses only %s. Keep your manifests until the data is there." $key $old $new) }}
     {{- end }}
   {{- end }}
 

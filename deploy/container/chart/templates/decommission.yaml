@@ -30,9 +30,11 @@ data:
   most: {{ quote $most }}
 
 {{- $isChanged := ne (join "\n" $excluded) ($before.hosts | default "") }}
-{{- if and .Release.IsUpgrade (or $leaving $isChanged) }}
-{{- if or .Values.stop (include "baton.isStopped" (list . "namenode")) }}
-  {{- fail "Change datanode.replicas only while HDFS runs, because the NameNodes must move the blocks." }}
+{{- /* NameNodes that are stopped read the file when they start. */}}
+{{- $isStopped := or (has "namenode" .Values.stop) (include "baton.isStopped" (list . "namenode")) }}
+{{- if and .Release.IsUpgrade (or $leaving (and $isChanged (not $isStopped))) }}
+{{- if and $leaving (or .Values.stop $isStopped) }}
+  {{- fail (printf "Set datanode.replicas=%d. Lower it only while HDFS runs, because the NameNodes must move the blocks." $running) }}
 {{- end }}
 ---
 apiVersion: batch/v1

@@ -1,7 +1,11 @@
+{{- /*
+A port for HTTPS needs its own name. Helm cannot remove the port `http` from a Service that kubectl
+has created, and Kubernetes refuses two ports with the same name.
+*/}}
 {{- define "baton.servicePorts" -}}
 ports:
   {{- range $name, $port := . }}
-  - { name: {{ $name }}, port: {{ $port }} }
+  - { name: {{ ternary "https" $name (has (int $port) (list 8481 9865 9871)) }}, port: {{ $port }} }
   {{- end }}
 {{- end }}
 
