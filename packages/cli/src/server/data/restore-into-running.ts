@@ -16,7 +16,7 @@ import { printWarnings, unlessInterrupted, type CliIo } from '../../shared/io/cl
 import { printJson } from '../../shared/io/print.ts'
 import { counted, stateFacts } from '../../shared/stored-state/output.ts'
 import { withProgress } from '../../shared/stored-state/progress.ts'
-import { readState } from '../../shared/stored-state/source.ts'
+import { readStateToRestore } from '../../shared/stored-state/source.ts'
 import { withSession } from '../../shared/zookeeper/client-session.ts'
 
 export interface RestoreOptions {
@@ -40,7 +40,7 @@ export async function restoreIntoRunning(run: Invocation<RestoreOptions>): Promi
   const { io, overrides, args, options } = run
   const [server = '', from = ''] = args
   const { path = '/', auth, clientConfiguration, at } = options
-  const state = await withProgress(run, () => readState(run, from, at))
+  const state = await withProgress(run, () => readStateToRestore(run, from, at))
   printWarnings(io, state.problems)
   if (state.tree.get(path) === undefined) throw new UnusableArgument(`${from} has no ${path}`)
   const request = { io, overrides, server, authFile: auth, clientConfiguration, limits: LIMITS }

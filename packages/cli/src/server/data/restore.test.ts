@@ -1,4 +1,4 @@
-import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises'
+import { mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { freePorts } from '@baton/runtime/node/free-ports'
 import { afterAll, beforeAll, expect, test } from 'vitest'
@@ -66,4 +66,17 @@ test("a restore asks for confirmation if restoring a parent's counter for sequen
   const skipped = await run([...restore, '--counters', 'skip'])
   expect([skipped.rc, skipped.stdout]).toEqual([0, '/: 2 znodes created, 0 changed\n'])
   expect(skipped.stderr).toContain('/old: the sequence counter is 1, but the backup has 50000000')
+})
+
+test('a restore takes an older backup in place of a damaged one only with --at', async () => {
+  const backups = `${directory}/backups`
+  await mkdir(backups)
+  await writeQueueBackup(backups, '/older', 1)
+  await writeFile(`${backups}/snapshot.ffffff`, 'damaged')
+  const restore = ['server', 'restore', server.address, backups, '--counters', 'advance']
+  const { rc, stderr } = await run(restore)
+  expect([rc, stderr]).toEqual([1, expect.stringContaining('snapshot.ffffff cannot be read')])
+  expect((await zkcli('stat', '/older')).rc).toBe(1)
+  expect((await run([...restore, ...(/--at \w+/.exec(stderr)?.[0].split(' ') ?? [])])).rc).toBe(0)
+  expect((await zkcli('stat', '/older')).rc).toBe(0)
 })

@@ -13,7 +13,7 @@ import { printJson } from '../../shared/io/print.ts'
 import { findListenProblem } from '../../shared/daemons/try-addresses.ts'
 import { stateFacts, stateText } from '../../shared/stored-state/output.ts'
 import { withProgress } from '../../shared/stored-state/progress.ts'
-import { readState, identifySource } from '../../shared/stored-state/source.ts'
+import { identifySource, readState, readStateToRestore } from '../../shared/stored-state/source.ts'
 import { askStanding } from './backup-age.ts'
 import { restoreIntoRunning, type RestoreOptions } from './restore-into-running.ts'
 
@@ -95,7 +95,7 @@ export async function runRestore(run: Invocation<RestoreOptions>): Promise<numbe
   const why = await findListenProblem(target.config, runtime, io)
   if (why !== undefined) throw new CommandFailure(why)
   return withProgress(run, async () => {
-    const state = await readState(run, from, options.at)
+    const state = await readStateToRestore(run, from, options.at)
     const facts = stateFacts(state)
     const text = stateText(state)
     const { config } = target

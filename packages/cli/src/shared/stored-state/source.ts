@@ -5,9 +5,15 @@
 import { resolve } from 'node:path'
 import { parentDirectory } from '@baton/runtime'
 import type { Disk } from '@baton/runtime'
-import { dataDirectories, readHistory, readSnapshotAlone, readZooCfg } from '@baton/server'
+import {
+  dataDirectories,
+  formatZxid,
+  readHistory,
+  readSnapshotAlone,
+  readZooCfg,
+} from '@baton/server'
 import type { DataDirectories, HistoryPoint, HistoryState, ServerConfig } from '@baton/server'
-import { UnusableArgument } from '@baton/runtime/command-errors'
+import { CommandFailure, UnusableArgument } from '@baton/runtime/command-errors'
 import type { Invocation } from '../command-line/invocation.ts'
 
 type Source =
@@ -123,5 +129,20 @@ export async function readState(
   if (until === undefined) return readSnapshotAlone(disk, source.path)
   throw new UnusableArgument(
     `${source.path} is a single snapshot; --at needs a directory that also has the txn logs`,
+  )
+}
+
+/** Is like `readState`, but never falls back to an older state than the one that was asked for. */
+export async function readStateToRestore(
+  run: Invocation,
+  given: string,
+  until?: HistoryPoint,
+): Promise<HistoryState> {
+  const state = await readState(run, given, until)
+  if (state.lostSnapshotPath === undefined) return state
+  const zxid = formatZxid(state.lastZxid)
+  throw new CommandFailure(
+    `${state.lostSnapshotPath} cannot be read, and the other files end earlier, at zxid ${zxid}.`,
+    `To restore that older state, add --at ${zxid}`,
   )
 }

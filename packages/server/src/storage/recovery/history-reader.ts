@@ -39,6 +39,8 @@ export interface HistoryState {
   readonly lastTimeMs: number | undefined
   readonly snapshotPath: string
   readonly replayedCount: number
+  /** A snapshot that cannot be read, and that has txns which this state should have but lacks. */
+  readonly lostSnapshotPath?: string | undefined
   /** Inconsistencies that did not prevent reading the state. */
   readonly problems: readonly string[]
 }
@@ -114,7 +116,10 @@ async function readListedFiles(
     problems.push('the tree does not match a digest in the files')
   }
   const { tree, sessions } = snapshot
-  return { tree, sessions, lastZxid, lastTimeMs, snapshotPath: file.path, replayedCount, problems }
+  const newest = snapshots.at(-1) ?? file
+  const isLost = until === undefined && newest !== file && newest.zxid > lastZxid
+  const paths = { snapshotPath: file.path, lostSnapshotPath: isLost ? newest.path : undefined }
+  return { tree, sessions, lastZxid, lastTimeMs, ...paths, replayedCount, problems }
 }
 
 /** Reads a single snapshot file without any logs, such as a backup. */
