@@ -52,11 +52,11 @@ test('waiting jobs can be run regardless of the time, or dropped', () => {
 test('short jobs overtake the others, but leave them a part of each turn', () => {
   const { give, endTurn, takeDone } = world()
   give('abcdefg')
-  give('123', 'runShort')
+  give('1234', 'runShort')
   const turns = [1, 2, 3].map(() => {
     const done = takeDone()
     endTurn()
     return done
   })
-  expect(turns).toEqual(['abc', '12d', '3ef'])
+  expect(turns).toEqual(['abc1', '23d', '4ef'])
 })

@@ -13,6 +13,8 @@ import { Fifo } from '../values/fifo.ts'
 const SHARE_MS = 5
 /** The part of the time that short jobs may take while other jobs wait. */
 const SHORT_JOBS_PART = 0.75
+/** The part of the time that short jobs may take in addition, if they would have to wait. */
+const OVERTAKING_PART = 0.125
 
 type ShareClock = Pick<Clock, 'now' | 'afterTurn' | 'afterAccepts' | 'shareMs'>
 
@@ -23,6 +25,7 @@ export class TimeShare {
   readonly #waiting = new Fifo<() => void>()
   readonly #waitingShort = new Fifo<() => void>()
   #spentMs = 0
+  #overtakingMs = 0
   #jobBeganMs = 0
   #isRunning = false
   #isRenewalDue = false
@@ -59,9 +62,15 @@ export class TimeShare {
     this.#runOrWait(job, this.#waiting)
   }
 
-  /** Is like `run`, but the job waits in a queue of its own, which goes first in each turn. */
+  /**
+   * Is like `run`, but the job waits in a queue of its own, which goes first in each turn. The first
+   * few short jobs of a turn do not wait at all, because a turn is long while connections arrive.
+   */
   runShort(job: () => void): void {
-    this.#runOrWait(job, this.#waitingShort)
+    const isFirst = !this.#isRunning && this.#waitingShort.length === 0
+    const hasTime = this.#overtakingMs < OVERTAKING_PART * this.#shareMs
+    if (this.#waiting.length > 0 && isFirst && hasTime) this.#overtakingMs += this.#measure(job)
+    else this.#runOrWait(job, this.#waitingShort)
   }
 
   #runOrWait(job: () => void, queue: Fifo<() => void>): void {
@@ -96,6 +105,7 @@ export class TimeShare {
   #renew(): void {
     this.#isRenewalDue = false
     this.#spentMs = 0
+    this.#overtakingMs = 0
     if (!this.hasWaitingJobs) return
     // Each queue runs at least one job, so that neither can starve the other.
     do this.#runNext(this.#waitingShort)
@@ -115,7 +125,9 @@ export class TimeShare {
     if (job !== undefined) this.#measure(job)
   }
 
-  #measure(job: () => void): void {
+  /** Runs the job, and returns its duration. */
+  #measure(job: () => void): number {
+    const spentBeforeMs = this.#spentMs
     this.#isRunning = true
     this.#jobBeganMs = this.#clock.now()
     try {
@@ -124,5 +136,6 @@ export class TimeShare {
       this.#isRunning = false
       this.#spentMs += this.#clock.now() - this.#jobBeganMs
     }
+    return this.#spentMs - spentBeforeMs
   }
 }
