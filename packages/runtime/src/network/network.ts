@@ -88,8 +88,11 @@ export interface ListenOptions extends SocketOptions {
    * number to `net.core.somaxconn`. A client beyond it tries again after 1, 3 and 7 s.
    */
   readonly backlog?: number | undefined
-  /** If true, connections that arrive together are passed on together, a few turns later. */
-  readonly acceptsInBatches?: boolean
+  /**
+   * If this is set, connections that arrive together are passed on together, a few turns later.
+   * `roomFor` returns how many more connections of a host the caller would admit.
+   */
+  readonly batches?: { readonly roomFor: (host: string) => number }
 }
 
 export interface ConnectOptions extends SocketOptions {

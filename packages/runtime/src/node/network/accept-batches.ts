@@ -17,11 +17,16 @@ export class AcceptBatches<Socket> {
     this.#pass = pass
   }
 
-  /** Keeps a paused socket until its batch is full, or a turn brings no further connection. */
-  add(socket: Socket): void {
+  /**
+   * Keeps a paused socket until its batch is full, or a turn brings no further connection.
+   *
+   * `roomCount` is the number of connections that the socket's host may still open. A batch takes at
+   * most half of them, because a connection that its client has closed counts until it is read.
+   */
+  add(socket: Socket, roomCount: number): void {
     const batch = this.#batch
     const count = batch.push(socket)
-    if (count === BATCH_COUNT_MAX) return this.flush()
+    if (count >= Math.min(BATCH_COUNT_MAX, roomCount / 2)) return this.flush()
     const afterNextTurn = (): void => {
       if (this.#batch === batch && batch.length === count) this.flush()
     }

@@ -78,12 +78,16 @@ export class NodeNetwork implements Network {
     }
     const accept = this.#acceptor(address, onAccepted)
     const batches = new AcceptBatches(nodeClock, accept)
+    const roomFor = options.batches?.roomFor
     const { port, close } = await listenAt(address, {
       logger: this.#logger,
       resolve: host => this.resolve(host),
       sockets: { ...socketSettings(options), pauseOnConnect: true },
       backlog: options.backlog,
-      onConnection: options.acceptsInBatches === true ? socket => batches.add(socket) : accept,
+      onConnection:
+        roomFor === undefined
+          ? accept
+          : socket => batches.add(socket, roomFor(plainAddress(socket.remoteAddress))),
     })
     return {
       address: { host: address.host, port },

@@ -135,7 +135,7 @@ export class ServerCnxnFactory {
     const socket = {
       keepAlive,
       backlog: backlog > 0 ? backlog : DEFAULT_BACKLOG,
-      acceptsInBatches: true,
+      batches: { roomFor: (host: string) => this.#roomFor(host) },
     }
     const listen = (at: Address): Promise<Listener> =>
       listenAtName(this.#options, at, () => network.listen(at, onConnection, socket))
@@ -169,6 +169,14 @@ export class ServerCnxnFactory {
   #onRejected({ remote, phase }: ServerCnxn, reason: string, fields?: object): void {
     const what = phase === 'established' ? ENDED : REFUSED
     this.#options.warnings.warn(remote, `${what}: ${reason}`, fields)
+  }
+
+  #roomFor(host: string): number {
+    const { maxCnxns, maxClientCnxns } = this.#options.config
+    return Math.min(
+      maxCnxns > 0 ? maxCnxns - this.#cnxns.size : Infinity,
+      maxClientCnxns > 0 ? maxClientCnxns - (this.#countByHost.get(host) ?? 0) : Infinity,
+    )
   }
 
   #refusal(host: string): string | undefined {
