@@ -39,9 +39,12 @@ export interface Call {
   readonly heardMs: number
 }
 
+/** An encoded response whose pieces may be sent without a copy. Their bytes must never change. */
+export type EncodedPieces = readonly Uint8Array[]
+
 /** The outcome of one call: the encoded response, or the error to send to the caller. */
 export type CallOutcome =
-  | { readonly kind: 'response'; readonly response: Uint8Array }
+  | { readonly kind: 'response'; readonly response: Uint8Array | EncodedPieces }
   | { readonly kind: 'error'; readonly error: ErrorAnswer }
 
 export interface IpcServerOptions {

@@ -21,11 +21,12 @@ export function encodeFrame(...messages: readonly Uint8Array[]): Uint8Array {
 /**
  * Allocates a frame for a body of `bodyBytes`, and fills in its 4-byte length. The caller must write
  * every byte of the body. The frame comes from Node's pool, because a socket would first have to move
- * a small `Uint8Array` out of the heap.
+ * a small `Uint8Array` out of the heap. Its length also counts `laterBytes`, which are sent separately.
  */
-export function allocateFrame(bodyBytes: number): Uint8Array {
+export function allocateFrame(bodyBytes: number, laterBytes = 0): Uint8Array {
   const frame = Buffer.allocUnsafe(LENGTH_BYTES + bodyBytes)
-  for (let at = 0; at < LENGTH_BYTES; at += 1) frame[at] = bodyBytes >>> (24 - 8 * at)
+  const length = bodyBytes + laterBytes
+  for (let at = 0; at < LENGTH_BYTES; at += 1) frame[at] = length >>> (24 - 8 * at)
   return frame
 }
 

@@ -1,5 +1,5 @@
 export { callerName } from './call.ts'
-export type { CallContext, IpcServerOptions } from './call.ts'
+export type { CallContext, EncodedPieces, IpcServerOptions } from './call.ts'
 export type { ConnectionCallOptions, IpcConnection } from './client-connection.ts'
 export { encodeGreeting } from './greeting.ts'
 export { IpcClient, type CallOptions, type IpcClientOptions } from './ipc-client.ts'

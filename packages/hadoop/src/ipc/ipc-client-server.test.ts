@@ -2,8 +2,8 @@ import { afterEach, describe, expect, test } from 'vitest'
 import { createNodeRuntime } from '@baton/runtime/node'
 import type { Address, CloseCause, Connection } from '@baton/runtime'
 import { freePorts } from '@baton/runtime/node/free-ports'
-import { implement, IpcClient, IpcServer, ServiceException } from './index.ts'
-import { HAServiceProtocol } from '../protocol/index.ts'
+import { implement, implementRead, IpcClient, IpcServer, ServiceException } from './index.ts'
+import { encodeJournaledEdits, HAServiceProtocol, QJournalProtocol } from '../protocol/index.ts'
 
 const runtime = createNodeRuntime()
 const closers: (() => unknown)[] = []
@@ -64,6 +64,21 @@ describe('client and server of Hadoop RPC over real sockets', () => {
         /^a request has \d+ bytes, and ipc\.maximum\.data\.length allows/,
       ),
     })
+  })
+
+  test.each([100, 400_000])('an answer in 30 pieces of %i bytes arrives whole', async bytes => {
+    const pieces = Array.from({ length: 30 }, (_, at) => Buffer.alloc(bytes, at))
+    const { name, getJournaledEdits } = QJournalProtocol
+    const journalNode = new IpcServer(runtime, { address: { host: '127.0.0.1', port: 0 } })
+    closers.push(() => journalNode.close())
+    const read = implementRead(getJournaledEdits, async () => encodeJournaledEdits(30, pieces))
+    journalNode.register(name, { getJournaledEdits: read })
+    const request = { jid: { identifier: 'ns' }, sinceTxId: 1, maxTxns: 30 }
+    const address = await journalNode.listen()
+    const answer = await client().call(address, getJournaledEdits, request, {
+      rpcTimeoutMs: 60_000,
+    })
+    expect(Buffer.concat(pieces).equals(answer.editLog)).toBe(true)
   })
 
   test('the client notices immediately when the server disconnects, and fails the pending call', async () => {

@@ -6,7 +6,8 @@ import { Admission, assert, formatAddress } from '@baton/runtime'
 import type { Address, Cancel, Connection, Listener, Runtime } from '@baton/runtime'
 import { ProtocolError } from '../protocol/message-codec.ts'
 import type { Method } from '../protocol/method.ts'
-import type { Call, CallContext, CallOutcome, IpcServerOptions, ServerLimits } from './call.ts'
+import type { Call, CallContext, CallOutcome, EncodedPieces } from './call.ts'
+import type { IpcServerOptions, ServerLimits } from './call.ts'
 import { ServiceException } from './ipc-error.ts'
 import type { ServerLogIn } from './log-in.ts'
 import {
@@ -54,7 +55,7 @@ export function implement<Request, Response>(
 /** A method that changes nothing, and whose answers can be large. See `read-queue.ts`. */
 export interface ReadHandler {
   readonly name: string
-  read(request: Uint8Array, nextStep: NextStep): Promise<Uint8Array>
+  read(request: Uint8Array, nextStep: NextStep): Promise<EncodedPieces>
 }
 
 /**
@@ -63,15 +64,20 @@ export interface ReadHandler {
  */
 export type NextStep = (answerBytes?: number) => Promise<void>
 
-/** Like `implement`, for a read. `handle` awaits `nextStep` before each piece of its work. */
+/**
+ * Like `implement`, for a read. `handle` awaits `nextStep` before each piece of its work. It may
+ * encode a large response itself.
+ */
 export function implementRead<Request, Response>(
   method: Method<Request, Response>,
-  handle: (request: Request, nextStep: NextStep) => Promise<Response>,
+  handle: (request: Request, nextStep: NextStep) => Promise<Response | EncodedPieces>,
 ): ReadHandler {
   return {
     name: method.name,
-    read: async (request, nextStep) =>
-      method.encodeResponse(await handle(method.decodeRequest(request), nextStep)),
+    read: async (request, nextStep) => {
+      const response = await handle(method.decodeRequest(request), nextStep)
+      return Array.isArray(response) ? response : [method.encodeResponse(response as Response)]
+    },
   }
 }
 

@@ -186,9 +186,15 @@ const RETRY_COUNT = tagOf(FIELD.retryCount, WireType.Varint)
 
 /**
  * Encodes a successful response. This is the hot path, so the header is written directly into the
- * frame, which is ten times faster than using the protobuf library.
+ * frame, which is ten times faster than using the protobuf library. If `response` is only the
+ * beginning, the caller must send the remaining `laterBytes` after the result.
  */
-export function encodeSuccess(identity: CallIdentity, response: Uint8Array): Uint8Array {
+export function encodeSuccess(
+  identity: CallIdentity,
+  response: Uint8Array,
+  laterBytes = 0,
+): Uint8Array {
+  const responseBytes = response.length + laterBytes
   const { clientId } = identity
   const callId = identity.callId >>> 0
   // The retry count has the protobuf type `sint32`, which is written in ZigZag encoding.
@@ -196,7 +202,8 @@ export function encodeSuccess(identity: CallIdentity, response: Uint8Array): Uin
   const numbersBytes = varintBytes(callId) + varintBytes(clientId.length) + varintBytes(retryCount)
   const headerBytes = 7 + numbersBytes + clientId.length
   const frame = allocateFrame(
-    varintBytes(headerBytes) + headerBytes + varintBytes(response.length) + response.length,
+    varintBytes(headerBytes) + headerBytes + varintBytes(responseBytes) + response.length,
+    laterBytes,
   )
   let at = putVarint(frame, LENGTH_BYTES, headerBytes)
   frame[at++] = CALL_ID
@@ -210,7 +217,7 @@ export function encodeSuccess(identity: CallIdentity, response: Uint8Array): Uin
   frame.set(clientId, at)
   at += clientId.length
   frame[at++] = RETRY_COUNT
-  at = putVarint(frame, putVarint(frame, at, retryCount), response.length)
+  at = putVarint(frame, putVarint(frame, at, retryCount), responseBytes)
   frame.set(response, at)
   return frame
 }

@@ -13,12 +13,14 @@
  * Reading pauses while too many calls are being handled, responses are queued, or a frame waits for
  * its admission. Data that was already read waits in the `FrameCutter`.
  */
+import { totalBytes } from '@baton/runtime'
 import type { Address, Admission, Clock, Connection } from '@baton/runtime'
 import { ProtocolError } from '../protocol/message-codec.ts'
 import type { RpcSasl } from '../protocol/gen/rpc_pb.ts'
 import { DelimitedReader } from './delimited.ts'
 import { FrameCutter, FrameLengthError } from './frame-cutter.ts'
-import type { Call, CallContext, CallOutcome, IpcServerOptions, ServerLimits } from './call.ts'
+import type { Call, CallContext, CallOutcome, EncodedPieces } from './call.ts'
+import type { IpcServerOptions, ServerLimits } from './call.ts'
 import { judgeConnectionHeader } from './connection-header.ts'
 import { decodeGreeting } from './greeting.ts'
 import { ServiceException } from './ipc-error.ts'
@@ -101,10 +103,13 @@ const SIMPLE_REFUSED: ErrorAnswer = {
   detail: FATAL_UNAUTHORIZED,
 }
 const NO_CLIENT_ID = new Uint8Array(0)
+const NO_BYTES = new Uint8Array(0)
 /** The frame size limit until the handshake is complete. A Kerberos ticket has at most 64 KiB. */
 const HANDSHAKE_FRAME_BYTES_MAX = 128 * 1024
 /** Only this many calls begin at once, because their cost shows only when their handlers have run. */
 const FRAMES_AT_ONCE_MAX = 8
+/** The pieces of a smaller answer are copied, so that unread answers keep no larger buffers alive. */
+const JOINED_BYTES_MAX = 1024 * 1024
 
 export class ServerConnection {
   /**
@@ -199,11 +204,11 @@ export class ServerConnection {
   answer(call: Call, outcome: CallOutcome): void {
     this.#callsInFlight -= 1
     if (this.#phase === 'closed') return
-    this.#send(
-      outcome.kind === 'response'
-        ? encodeSuccess(call.identity, outcome.response)
-        : encodeError(call.identity, STATUS_ERROR, outcome.error),
-    )
+    const { identity } = call
+    if (outcome.kind === 'error') this.#send(encodeError(identity, STATUS_ERROR, outcome.error))
+    else if (outcome.response instanceof Uint8Array)
+      this.#send(encodeSuccess(identity, outcome.response))
+    else this.#sendPieces(identity, outcome.response)
     this.proceed()
   }
 
@@ -526,14 +531,27 @@ export class ServerConnection {
     })
   }
 
-  #send(bytes: Uint8Array): void {
-    this.#options.metrics.sentBytes += bytes.length
+  #sendPieces(identity: CallIdentity, response: EncodedPieces): void {
+    const pieces = [encodeSuccess(identity, NO_BYTES, totalBytes(response)), ...response]
+    const answerBytes = totalBytes(pieces)
+    // A frame is signed or encrypted as a whole.
+    if (answerBytes <= JOINED_BYTES_MAX || this.#caller?.protect !== undefined) {
+      return this.#send(Buffer.concat(pieces, answerBytes))
+    }
+    const last = pieces.pop() ?? NO_BYTES
+    for (const piece of pieces) this.#link.send(piece)
+    this.#send(last, answerBytes)
+  }
+
+  /** Sends an answer, or the last piece of an answer of `answerBytes`. */
+  #send(bytes: Uint8Array, answerBytes = bytes.length): void {
+    this.#options.metrics.sentBytes += answerBytes
     // Without another call in progress, no further response could share the write.
     if (this.#link.send(bytes, this.#callsInFlight === 0)) return
     this.#draining = true
     const { answerBytesMax } = this.#options.limits
     // One answer of any size waits in the queue even for a peer that reads at once.
-    this.#largestAnswerBytes = Math.max(this.#largestAnswerBytes, bytes.length)
+    this.#largestAnswerBytes = Math.max(this.#largestAnswerBytes, answerBytes)
     if (this.#link.queuedBytes - this.#largestAnswerBytes <= answerBytesMax) return
     this.reset(`the peer does not read its answers (${answerBytesMax} bytes are queued)`)
   }

@@ -30,6 +30,7 @@ export { ZKFCProtocol, type CedeActiveRequest } from './zkfc-protocol.ts'
 export {
   decodePaxosData,
   encodePaxosData,
+  encodeJournaledEdits,
   encodeManifestPart,
   InterQJournalProtocol,
   INVALID_TXID,

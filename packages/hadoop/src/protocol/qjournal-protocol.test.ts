@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import {
   decodePaxosData,
+  encodeJournaledEdits,
   encodePaxosData,
   InterQJournalProtocol,
   INVALID_TXID,
@@ -26,6 +27,17 @@ function methodOf(name: string): Method<object, object> {
   if (method === undefined) throw new Error(`no method ${name}`)
   return method
 }
+
+test.each([[[]], [[8, 30]], [[8, 20_000, 1]]])(
+  'an edit log in pieces of %j bytes is encoded like a whole one',
+  sizes => {
+    const pieces = sizes.map((size, at) => Buffer.alloc(size, at))
+    const whole = { txnCount: 300, editLog: Buffer.concat(pieces) }
+    expect(hex(Buffer.concat(encodeJournaledEdits(300, pieces)))).toBe(
+      hex(QJournalProtocol.getJournaledEdits.encodeResponse(whole)),
+    )
+  },
+)
 
 describe('calls recorded between Hadoop NameNodes and JournalNodes', () => {
   test.each(CAPTURED_CALLS)(

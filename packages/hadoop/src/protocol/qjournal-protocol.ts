@@ -5,11 +5,13 @@
  * set is absent (see `java-values.ts`).
  */
 import type { DescMessage } from '@bufbuild/protobuf'
-import { assert } from '@baton/runtime'
+import { WireType } from '@bufbuild/protobuf/wire'
+import { assert, totalBytes } from '@baton/runtime'
 import * as pb from './gen/qjournal_pb.ts'
 import { javaShape } from './java-values.ts'
 import { defineMethod, emptyShape } from './method.ts'
 import type { Empty, Method } from './method.ts'
+import { WireWriter } from './wire.ts'
 
 /** The value that means "no txid" (Java `HdfsServerConstants.INVALID_TXID`). */
 export const INVALID_TXID = -12345
@@ -284,6 +286,20 @@ export const QJournalProtocol = {
 export const { encode: encodeManifestPart } = javaShape<RemoteEditLogManifest>(
   pb.RemoteEditLogManifestSchema,
 )
+
+/** Encodes a response of `getJournaledEdits` in pieces, without copying the pieces of its edit log. */
+export function encodeJournaledEdits(
+  txnCount: number,
+  editLog: readonly Uint8Array[],
+): readonly Uint8Array[] {
+  const field = new WireWriter()
+  field.varint(
+    (pb.GetJournaledEditsResponseSchema.field.editLog.number << 3) | WireType.LengthDelimited,
+  )
+  field.varint(totalBytes(editLog))
+  const count = QJournalProtocol.getJournaledEdits.encodeResponse({ txnCount })
+  return [count, field.finish(), ...editLog]
+}
 
 const getStorageInfo = defineMethod(
   INTER_NAME,

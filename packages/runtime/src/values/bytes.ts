@@ -1,8 +1,9 @@
+export function totalBytes(parts: readonly Uint8Array[]): number {
+  return parts.reduce((sum, part) => sum + part.length, 0)
+}
+
 /** Concatenates byte arrays into a new array. */
-export function joinBytes(
-  parts: readonly Uint8Array[],
-  length = parts.reduce((sum, part) => sum + part.length, 0),
-): Uint8Array {
+export function joinBytes(parts: readonly Uint8Array[], length = totalBytes(parts)): Uint8Array {
   const all = new Uint8Array(length)
   let at = 0
   for (const part of parts) {

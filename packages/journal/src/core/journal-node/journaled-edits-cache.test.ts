@@ -46,16 +46,16 @@ test('the edits cache returns an edit log header and the requested number of edi
   put(cache, 14, 6)
   const all = cache.retrieve(10, 100)
   expect(all.txnCount).toBe(10)
-  expect(file(10, 10).equals(all.editLog)).toBe(true)
+  expect(file(10, 10).equals(Buffer.concat(all.editLog))).toBe(true)
   const some = cache.retrieve(12, 4)
   expect(some.txnCount).toBe(4)
-  expect(file(12, 4).equals(some.editLog)).toBe(true)
+  expect(file(12, 4).equals(Buffer.concat(some.editLog))).toBe(true)
 })
 
 test('the edits cache returns no edits for a future txid or a limit of zero', () => {
   const cache = new JournaledEditsCache(100_000)
   put(cache, 1, 3)
-  expect(cache.retrieve(4, 10)).toEqual({ txnCount: 0, editLog: new Uint8Array(0) })
+  expect(cache.retrieve(4, 10)).toEqual({ txnCount: 0, editLog: [] })
   expect(cache.retrieve(40, 10).txnCount).toBe(0)
   expect(cache.retrieve(2, 0).txnCount).toBe(0)
 })
@@ -90,7 +90,16 @@ test('a full cache evicts its oldest edits', () => {
     ),
   )
   expect(miss.missedTxnCount).toBe(64)
-  expect(file(69, 32).equals(cache.retrieve(69, 100).editLog)).toBe(true)
+  expect(file(69, 32).equals(Buffer.concat(cache.retrieve(69, 100).editLog))).toBe(true)
+})
+
+test('retrieved edits stay unchanged while the cache is overwritten and emptied', () => {
+  const cache = new JournaledEditsCache(OP_BYTES * 64)
+  put(cache, 1, 2)
+  const { editLog } = cache.retrieve(1, 100)
+  cache.empty()
+  for (let txid = 2; txid <= 200; txid += 1) put(cache, txid, 1)
+  expect(Buffer.concat(editLog)).toEqual(file(1, 2))
 })
 
 test('the edits cache is cleared by a gap in the txids or by a new layout version', () => {
@@ -100,7 +109,7 @@ test('the edits cache is cleared by a gap in the txids or by a new layout versio
   expect(missOf(cache, 3).message).toContain('Cache started at txn ID 7')
   cache.store({ records: ops(9, 1), firstTxid: 9, lastTxid: 9, layoutVersion: LAYOUT - 1 })
   expect(missOf(cache, 8).message).toContain('Cache started at txn ID 9')
-  expect(Buffer.from(cache.retrieve(9, 1).editLog).readInt32BE(0)).toBe(LAYOUT - 1)
+  expect(Buffer.concat(cache.retrieve(9, 1).editLog).readInt32BE(0)).toBe(LAYOUT - 1)
 })
 
 test('the edits cache drops its old edits when a txid that it already holds is stored again', () => {
@@ -132,7 +141,7 @@ test('the edits cache returns the most recently stored edits for any sequence of
       }
       const count = Math.max(0, Math.min(txnsMax, nextTxid - sinceTxid))
       expect(found.txnCount).toBe(count)
-      if (count > 0) expect(file(sinceTxid, count).equals(found.editLog)).toBe(true)
+      if (count > 0) expect(file(sinceTxid, count).equals(Buffer.concat(found.editLog))).toBe(true)
     }),
   )
 })

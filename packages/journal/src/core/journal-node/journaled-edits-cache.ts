@@ -8,7 +8,7 @@
  * chunk is evicted first. An edit is found within its chunk by skipping over the ops before it.
  */
 import { INVALID_TXID } from '@baton/hadoop'
-import { assert, joinBytes, viewOf } from '@baton/runtime'
+import { assert, viewOf } from '@baton/runtime'
 import { encodeHeader, OLDEST_LAYOUT, opBytesAt, txidAt } from '../edit-log/edit-log-ops.ts'
 import { JournalError } from './journal-error.ts'
 
@@ -52,11 +52,14 @@ interface Chunk {
 
 export interface JournaledEdits {
   readonly txnCount: number
-  /** The edits, preceded by an edit log header. Empty if there are none. */
-  readonly editLog: Uint8Array
+  /**
+   * An edit log header and the edits, or nothing if there are none. The pieces are views of the
+   * chunks. They stay valid, because a chunk is only appended to, and is never reused.
+   */
+  readonly editLog: readonly Uint8Array[]
 }
 
-const NOTHING: JournaledEdits = { txnCount: 0, editLog: new Uint8Array(0) }
+const NOTHING: JournaledEdits = { txnCount: 0, editLog: [] }
 
 export class JournaledEditsCache {
   readonly #capacityBytes: number
@@ -137,7 +140,7 @@ export class JournaledEditsCache {
       )
       pieces.push(piece)
     }
-    return { txnCount: lastTxid - sinceTxid + 1, editLog: joinBytes(pieces) }
+    return { txnCount: lastTxid - sinceTxid + 1, editLog: pieces }
   }
 
   /** Estimates the size of the edits that `retrieve` would return, without reading any of them. */
