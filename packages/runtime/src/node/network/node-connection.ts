@@ -202,7 +202,7 @@ export class NodeConnection implements Connection {
 
   #linger(): void {
     const socket = this.#socket
-    if (socket.destroyed) return
+    if (socket.destroyed || socket.writableEnded) return
     this.flush()
     socket.resume()
     socket.end(() => socket.unref())
