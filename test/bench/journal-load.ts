@@ -1,5 +1,5 @@
 import { IpcClient, QJournalProtocol } from '@baton/hadoop'
-import type { LogIn, RequestInfo } from '@baton/hadoop'
+import type { GetJournaledEditsRequest, LogIn, RequestInfo } from '@baton/hadoop'
 import type { Address } from '@baton/runtime'
 import { createNodeRuntime } from '@baton/runtime/node'
 import { LAYOUT_VERSION, NAMESPACE, ops } from './journal-edits.ts'
@@ -121,12 +121,16 @@ export class RawWriter {
     return performance.now() - begunMs
   }
 
+  /** Returns the request for the newest edits. */
+  tailRequest(maxTxns: number): GetJournaledEditsRequest {
+    return { jid: { identifier: this.#id }, sinceTxId: this.#nextTxid - maxTxns, maxTxns }
+  }
+
   async tail(maxTxns: number): Promise<void> {
-    const request = { jid: { identifier: this.#id }, sinceTxId: this.#nextTxid - maxTxns, maxTxns }
     const { txnCount } = await this.#client.call(
       this.#address,
       QJournalProtocol.getJournaledEdits,
-      request,
+      this.tailRequest(maxTxns),
       CALL,
     )
     if (txnCount !== maxTxns)

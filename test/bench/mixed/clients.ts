@@ -1,4 +1,5 @@
 /** The kinds of client that meet in the mixed loads. All of them end with the run's `Teardown`. */
+import { connect as connectTcp } from 'node:net'
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises'
 import type { ConnectionOptions } from 'node:tls'
 import type { Address } from '@baton/runtime'
@@ -67,6 +68,23 @@ export async function bystander(server: Address, request: Buffer, teardown, tls?
   return () => client.ask([request])
 }
 
+/** Sends `ruok` on a new connection. */
+export function askRuok(server: Address, teardown: Teardown) {
+  const { promise: answered, resolve, reject } = Promise.withResolvers<void>()
+  const monitor = { hasAsked: false, answered }
+  const callback = (count: number, buffer: Buffer): boolean => {
+    if (buffer.toString('latin1', 0, count) === 'imok') resolve()
+    else reject(new Error('the answer to ruok is not imok'))
+    socket.destroy()
+    return false
+  }
+  const socket = connectTcp({ ...server, onread: { buffer: Buffer.alloc(8), callback } })
+  teardown.add(() => socket.destroy())
+  socket.on('error', reject).on('end', () => reject(new Error('ruok has got no answer')))
+  socket.write('ruok', () => (monitor.hasAsked = true))
+  return monitor
+}
+
 /**
  * Keeps servers busy with clients that pipeline reads. Returns a function that counts the answered
  * reads. The teardown fails if one of these clients has lost its connection.
@@ -97,6 +115,8 @@ interface Return {
   readonly servers: readonly Address[]
   readonly sessionTimeoutMs: number
   readonly teardown: Teardown
+  /** Is called for each new connection. */
+  readonly onOpened?: (client: BurstClient) => void
   /** Is called for each client when it is back. */
   readonly onBack?: (client: BurstClient) => Promise<unknown>
 }
@@ -107,7 +127,7 @@ interface Return {
  */
 export async function resume(
   sessions: readonly Credentials[],
-  { servers, sessionTimeoutMs, teardown, onBack }: Return,
+  { servers, sessionTimeoutMs, teardown, onOpened, onBack }: Return,
 ): Promise<BurstClient[]> {
   const all: BurstClient[] = []
   const state = { isOver: false }
@@ -123,6 +143,7 @@ export async function resume(
         sessionTimeoutMs,
       })
       all.push(client)
+      onOpened?.(client)
       const outcome = await client.link.granted.catch(error => error)
       if (!(outcome instanceof Error)) {
         keepPinging(client, sessionTimeoutMs)

@@ -8,7 +8,7 @@ import { bystander, connect, connectPinging, keepBusy, resume, sessionsOf } from
 import { SMALL, SMALL_READ, SMALL_WRITE } from './clients.ts'
 import type { MixedLoad } from './mixed-load.ts'
 import { serverStage } from './stages.ts'
-import { inLoops, timeBeside } from './timing.ts'
+import { fillBacklog, inLoops, timeBeside } from './timing.ts'
 
 type EnsembleLoad = MixedLoad<EnsembleRig>
 
@@ -81,16 +81,23 @@ const deadFollower: EnsembleLoad = {
     const shape = { count: size, sessionTimeoutMs: SESSION_TIMEOUT_MS }
     const sessions = await sessionsOf(await connectPinging(victim.client, shape, teardown))
     const ask = await bystander(follower.client, SMALL_READ, teardown)
-    let back = []
     teardown.add(async () => {
       if (!victim.isRunning) victim.start()
       await rig.ensemble.serving()
     })
     await keepBusy(servers, teardown)
     await victim.kill()
-    const times = await timeBeside(ask, async () => {
-      back = await resume(sessions, { servers, sessionTimeoutMs: SESSION_TIMEOUT_MS, teardown })
+    const opened = []
+    const resuming = resume(sessions, {
+      servers,
+      sessionTimeoutMs: SESSION_TIMEOUT_MS,
+      teardown,
+      onOpened: client => opened.push(client.link),
     })
+    const haveAsked = (): boolean => opened.length >= size && opened.every(link => link.hasAsked)
+    await fillBacklog([leader, follower], haveAsked, teardown)
+    const times = await timeBeside(ask, () => resuming)
+    const back = await resuming
     // A session that has expired after its return cannot be closed.
     const closed = await Promise.allSettled(back.map(client => client.ask([closeFrame()])))
     const aliveCount = closed.filter(({ status }) => status === 'fulfilled').length

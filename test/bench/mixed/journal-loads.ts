@@ -7,13 +7,14 @@ import type { Teardown } from '../../support/child.ts'
 import { RawWriter } from '../journal-load.ts'
 import { JournalRig } from '../journal-rig.ts'
 import type { MixedLoad, Stage } from './mixed-load.ts'
+import { openStandby } from './standby.ts'
 import { inLoops, timeBeside } from './timing.ts'
 
 interface Journal {
   readonly rig: JournalRig
   /** The writer whose waits are measured. */
   readonly nameNode: RawWriter
-  /** The writer and reader of another journal, with a connection of its own. */
+  /** The writer of another journal, with a connection of its own. */
   readonly other: RawWriter
 }
 
@@ -51,12 +52,17 @@ const tail: MixedLoad<Journal> = {
   title: 'a standby asks a JournalNode 20 times for N edits of 2 KB',
   usualSize: 500,
   stage,
-  async run({ nameNode, other }, size) {
+  async run({ rig, nameNode, other }, size, teardown) {
     const { opBytes, batchCount } = LARGE
     await inLoops({ count: size / batchCount, width: 1 }, () => other.send(batchCount, opBytes))
+    const standby = openStandby(rig.address, teardown)
+    const read = async (): Promise<void> => {
+      const bytes = await standby(other.tailRequest(size))
+      if (bytes < size * opBytes) throw new Error(`the answer for ${size} edits has ${bytes} bytes`)
+    }
     return timeBeside(
       () => writeSmall(nameNode),
-      () => inLoops({ count: 20, width: 1 }, () => other.tail(size)),
+      () => inLoops({ count: 20, width: 1 }, read),
     )
   },
 }

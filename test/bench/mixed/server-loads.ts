@@ -4,12 +4,12 @@ import { createSecureContext } from 'node:tls'
 import { decode, encode, OpCode, SetWatches, StatResponse } from '@baton/jute'
 import { CLIENT_TLS } from '../../support/certificates.ts'
 import { until } from '../../support/child.ts'
-import { fourLetterWord } from '../../support/four-letter-word.ts'
 import { BurstClient, repeated, SESSION_TIMEOUT_MS } from '../../support/load/burst.ts'
 import { createFrame, getDataFrame, requestFrame } from '../../support/load/frames.ts'
 import { REPLY_HEADER_BYTES, setDataFrame, watchFrame } from '../../support/load/frames.ts'
 import type { EnsembleRig } from '../ensemble-rig.ts'
 import {
+  askRuok,
   bystander,
   connect,
   connectPinging,
@@ -22,13 +22,12 @@ import { SMALL, SMALL_READ, SMALL_WRITE } from './clients.ts'
 import type { MixedLoad } from './mixed-load.ts'
 import { serverStage } from './stages.ts'
 import { openStuckClient } from './stuck-client.ts'
-import { inLoops, time, timeBeside, untilQuiet } from './timing.ts'
+import { fillBacklog, inLoops, time, timeBeside, untilQuiet } from './timing.ts'
 
 type ServerLoad = MixedLoad<EnsembleRig>
 
 const EPHEMERAL_SEQUENTIAL = 3
 const SHORT_SESSION_MS = 3000
-const PATIENCE_MS = 60_000
 
 const plain = serverStage({ lines: ['tickTime=100', `minSessionTimeout=${SHORT_SESSION_MS}`] })
 /** The memory of these servers is measured, so they have seen no other storm. */
@@ -57,33 +56,29 @@ const admission: ServerLoad = {
     const ask = await bystander(server.client, SMALL_READ, teardown)
     await untilQuiet(() => plain.cpuMs(rig))
     await keepBusy([server.client], teardown)
-    // All clients wait in the backlog first, so that the speed of the load generator does not count.
-    server.signal('SIGSTOP')
-    teardown.add(() => server.signal('SIGCONT'))
     const links = sessions.map(session => new BurstClient(server.client, undefined, { session }))
     teardown.add(() => disconnect(links))
-    await until('the backlog has all clients', () => links.every(({ link }) => link.hasAsked))
-    server.signal('SIGCONT')
+    await fillBacklog([server], () => links.every(({ link }) => link.hasAsked), teardown)
     return timeBeside(ask, () => sessionsOf(links))
   },
 }
 
 const flood: ServerLoad = {
   name: 'flood',
-  title: 'N connections, 100 at a time, send `ruok` to a busy server',
+  title: 'N connections send `ruok` to a busy server',
   usualSize: 300,
   stage: plain,
   async run(rig, size, teardown) {
-    const [server] = rig.ensemble.clients
-    const ask = await bystander(server, SMALL_READ, teardown)
-    const countReads = await keepBusy([server], teardown)
-    const countBefore = await countReads()
+    const [server] = rig.ensemble.servers
+    const ask = await bystander(server.client, SMALL_READ, teardown)
+    const countReads = await keepBusy([server.client], teardown)
+    const monitors = Array.from({ length: size }, () => askRuok(server.client, teardown))
+    await fillBacklog([server], () => monitors.every(monitor => monitor.hasAsked), teardown)
+    const counting = countReads()
     const { tookMs, waitMs } = await timeBeside(ask, () =>
-      inLoops({ count: size, width: 100 }, async () => {
-        const answer = await fourLetterWord(server, 'ruok', PATIENCE_MS)
-        if (answer !== 'imok') throw new Error(`the answer to ruok is "${answer}"`)
-      }),
+      Promise.all(monitors.map(monitor => monitor.answered)),
     )
+    const countBefore = await counting
     return { tookMs, waitMs, busyMs: (10_000 * tookMs) / ((await countReads()) - countBefore) }
   },
 }

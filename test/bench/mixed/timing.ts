@@ -1,4 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
+import { until, type Teardown } from '../../support/child.ts'
+import type { EnsembleServer } from '../../support/ensemble-server.ts'
 import { meanwhile } from '../../support/load/burst.ts'
 
 const ASK_EVERY_MS = 5
@@ -23,6 +25,22 @@ export async function timeBeside(
     },
   )
   return { tookMs, waitMs }
+}
+
+/**
+ * Stops the servers until `haveAsked` is true. All clients of a storm then wait in the backlog,
+ * because opening a connection costs the load generator more than accepting it costs a server.
+ */
+export async function fillBacklog(
+  servers: readonly EnsembleServer[],
+  haveAsked: () => boolean,
+  teardown: Teardown,
+): Promise<void> {
+  const signal = (name): void => servers.forEach(server => server.signal(name))
+  signal('SIGSTOP')
+  teardown.add(() => signal('SIGCONT'))
+  await until('the backlog has all clients', haveAsked)
+  signal('SIGCONT')
 }
 
 export async function time(work: () => Promise<unknown>): Promise<number> {
