@@ -40,5 +40,9 @@ jobs:
       - uses: actions/setup-node@v4
         with:
           node-version: 20
+      # The chart's tests fetch Helm with it.
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
       # The tests create network namespaces and boot containers, which needs root.
       - run: sudo env "PATH=$PATH" .ci/run

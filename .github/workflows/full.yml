@@ -21,5 +21,9 @@ jobs:
       - uses: actions/setup-node@v4
         with:
           node-version: 20
+      # The chart's tests fetch Helm with it.
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
       # Installs what `npm run test:full` needs, and runs it.
       - run: sudo env "PATH=$PATH" .ci/run full
