@@ -191,11 +191,15 @@ function explainStoppedHost(
   const checked = { ...view, isHostChecked: true }
   const starts = collectFindings(checked).filter(one => advisesRestart(one, components))
   const steps = RESTART_RULES.flatMap(rule => starts.filter(one => one.rule === rule))
+  const refusal = `none of its ${components.length} daemons accepts connections (${listNames(components)})`
   const cause: Finding = {
     rule: 'host-stopped',
     severity: first.severity,
     ...locate(view, about('host', name)),
-    why: `that ${podOf(view, name) ? 'pod' : 'host'} is up, but none of its ${components.length} daemons accepts connections (${listNames(components)})`,
+    // A Service without a pod refuses too.
+    why: podOf(view, name)
+      ? `that pod may be starting or missing, because ${refusal}`
+      : `that host is up, but ${refusal}`,
     remedy: doubt + [...new Set(steps.map(({ remedy }) => remedy))].join('. Then '),
   }
   return findings.flatMap(one => {
