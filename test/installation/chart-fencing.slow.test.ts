@@ -6,7 +6,7 @@ import type { Server } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import { basename, join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { mustRun, run } from '../support/child.ts'
+import { freePort, mustRun, run } from '../support/child.ts'
 import { ROOT, temporaryDirectory } from '../support/paths.ts'
 
 const SCRIPTS = join(ROOT, 'deploy/container/chart/files/fencing')
@@ -36,6 +36,7 @@ function pod(facts: PodFacts = {}): object {
     spec: { containers: [{ name: 'namenode' }], nodeName },
     status: {
       phase,
+      hostIP: '127.0.0.1',
       initContainerStatuses: [other('controller'), { name: 'format', state: TERMINATED }],
       containerStatuses: [
         other('a-sidecar'),
@@ -73,6 +74,7 @@ beforeAll(async () => {
       .replaceAll(/\/etc\/(fencing|power-switches)/g, `${root}/$1`)
       .replace('/var/run/secrets/kubernetes.io/serviceaccount', root)
       .replace('WAIT_SECONDS=10', 'WAIT_SECONDS=3')
+      .replace(/^KUBELET_PORT=.*/m, '')
     write(`fencing/${basename(file)}`, script)
   }
   write('token', 'of-a-test')
@@ -97,12 +99,13 @@ afterAll(() => {
   remove()
 })
 
-async function runScript(name: string, given: readonly (PodFacts | number)[]) {
+async function runScript(name: string, given: readonly (PodFacts | number)[], hasKubelet = false) {
   answers = given.map(one => (typeof one === 'number' ? one : pod(one)))
   switchedOff = []
   const env = {
     KUBERNETES_SERVICE_HOST: '127.0.0.1',
     KUBERNETES_SERVICE_PORT: String(port),
+    KUBELET_PORT: String(hasKubelet ? port : await freePort()),
     POD_NAMESPACE: 'hdfs',
     NODE_NAME: 'node1',
     target_namenodeid: 'namenode-1',
@@ -151,6 +154,18 @@ test.for([
   expect(ended).toMatchObject({ exitCode: 1, switchedOff: [] })
   expect(ended.stderr).toContain('No node is switched off')
 })
+
+test.for([
+  ['reports an eviction late', [{}, {}, { phase: 'Failed', state: TERMINATED }], 0, []],
+  ['has lost the evicted pod to its successor', [{}, { phase: 'Pending', state: WAITING }], 1, []],
+  ['keeps reporting a running NameNode', [{}], 0, ['node2']],
+] as const)(
+  'the script waits for a kubelet that answers, and %s',
+  async ([, given, exitCode, nodes]) => {
+    const ended = await runScript('power-off.sh', given, true)
+    expect(ended).toMatchObject({ exitCode, switchedOff: nodes })
+  },
+)
 
 test('the check reads the power switch of a NameNode that is starting', async () => {
   const ended = await runScript('check.sh', [{ ready: false }])

@@ -10,6 +10,7 @@ set -euo pipefail
 WAIT_SECONDS=10
 # A node counts as lost if its kubelet has not ended a pod this long after the grace period.
 OVERDUE_SECONDS=60
+KUBELET_PORT=10250
 
 pod=${target_namenodeid:?}
 
@@ -39,6 +40,11 @@ is_being_stopped() {
   [[ $end ]] && (($(date +%s) < $(date +%s --date "$end") + OVERDUE_SECONDS))
 }
 
+kubelet_answers() {
+  # shellcheck disable=SC2016
+  timeout 0.5 bash -c ': <"/dev/tcp/$0/$1"' "$(field hostIP)" "$KUBELET_PORT" 2>/dev/null
+}
+
 spare() {
   echo "$1. No node is switched off" >&2
   exit "${2:-1}"
@@ -48,6 +54,13 @@ read_pod
 node=$(field nodeName)
 
 if [[ ${1:-} != --in-any-state ]]; then
+  # A kubelet that evicts a pod reports nothing until all its containers have ended.
+  if kubelet_answers; then
+    while is_ready && ! is_being_stopped && ((SECONDS < WAIT_SECONDS)); do
+      sleep 0.2
+      read_pod
+    done
+  fi
   if is_being_stopped; then
     until has_ended || ! is_being_stopped || ((SECONDS >= WAIT_SECONDS)); do
       sleep 0.2
