@@ -359,11 +359,13 @@ test('each PodMonitor names a port of the pods that it selects', () => {
   }
 })
 
-test("the alerts for Hadoop's series fire, but not for a DataNode that was removed on purpose", async () => {
+test("the alerts for Hadoop's series and for backups fire, but not for a DataNode that was removed on purpose", async () => {
   const series = (values: Record<string, number>) =>
     Object.entries(values).map(([name, value]) => ({
-      series: `fs_namesystem_${name}{cluster="hdfs/lake-lake",hastate="active"}`,
-      values: `${value}x20`,
+      series: name.startsWith('last_')
+        ? `kube_cronjob_status_${name}{namespace="hdfs",cronjob="lake-baton-backup"}`
+        : `fs_namesystem_${name}{cluster="hdfs/lake-lake",hastate="active"}`,
+      values: `${value}x70`,
     }))
   const well = {
     capacity_total: 100,
@@ -372,12 +374,15 @@ test("the alerts for Hadoop's series fire, but not for a DataNode that was remov
     num_live_data_nodes: 3,
     num_decom_live_data_nodes: 0,
     num_dead_data_nodes: 1,
+    last_schedule_time: 100,
+    last_successful_time: 110,
   }
   const cases = [
     [{}, []],
     [{ capacity_remaining: 10 }, ['HdfsNearlyFull']],
     [{ missing_blocks: 1 }, ['HdfsBlocksMissing']],
     [{ num_live_data_nodes: 2 }, ['HdfsDataNodesDead']],
+    [{ last_schedule_time: 200 }, ['HdfsBackupFailed']],
   ] as const
   const tests = cases.map(([changes, alerts]) => ({
     interval: '1m',
@@ -385,7 +390,7 @@ test("the alerts for Hadoop's series fire, but not for a DataNode that was remov
     promql_expr_test: [
       {
         expr: 'count by (alertname) (ALERTS{alertstate="firing"})',
-        eval_time: '15m',
+        eval_time: '65m',
         exp_samples: alerts.map(name => ({ labels: `{alertname="${name}"}`, value: 1 })),
       },
     ],

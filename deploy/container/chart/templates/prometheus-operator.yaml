@@ -40,4 +40,19 @@ metadata:
   labels: {{ toJson .Values.monitoring.labels }}
 spec:
   {{- include "baton.rules" . | trim | nindent 2 }}
+  {{- if .Values.backup.claim }}
+  {{- $cronJob := printf "{namespace=%q,cronjob=\"%sbaton-backup\"}" .Release.Namespace .Values.namePrefix }}
+    # These series come from kube-state-metrics, which the chart's own Prometheus lacks.
+    - name: backups
+      rules:
+        - alert: HdfsBackupFailed
+          expr: >-
+            kube_cronjob_status_last_schedule_time{{ $cronJob }}
+            unless kube_cronjob_status_last_successful_time >= kube_cronjob_status_last_schedule_time
+          for: 1h
+          labels: { severity: warning, cluster: {{ include "baton.cluster" . | quote }} }
+          annotations:
+            summary: 'The last scheduled backup of {{ .Values.nameservice }} has not succeeded'
+            description: 'kubectl get pods -l app={{ include "baton.name" (list . "jobs") }} shows its pod, whose log or events have the reason.'
+  {{- end }}
 {{- end }}

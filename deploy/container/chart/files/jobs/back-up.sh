@@ -8,6 +8,9 @@ shift 2
 umask 077
 cd /backups
 part=$PWD/.part
+# Kubernetes lets a Job that was started by hand run beside a scheduled one.
+exec 9>.lock
+flock 9
 
 for id; do
   if [[ $(hdfs haadmin -getServiceState "$id") == active ]]; then active=$id; else other=$id; fi
