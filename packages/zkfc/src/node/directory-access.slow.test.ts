@@ -14,6 +14,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { createDirectoryCheck, examineDirectory } from './directory-access.ts'
 
 const mayMount = !execaSync('unshare', ['-m', 'true'], { reject: false }).failed
+const RUN_SOURCE = ['--conditions=source', '--import', 'tsx', '--input-type=module', '-e']
 const isRoot = process.getuid() === 0
 const whyUnwritable = async (pid, directory) => (await examineDirectory(pid, directory)).fault
 
@@ -76,7 +77,7 @@ test('the checking process survives if it has too few file descriptors to start 
     const { throws } = await import('node:assert')
     throws(() => { for (;;) openSync('/dev/null') }, { code: 'EMFILE' })
     console.log(String((await examineDirectory(process.pid, '${makeDirectory()}/missing')).fault))`
-  const node = [process.execPath, '--import', 'tsx', '--input-type=module', '-e', program]
+  const node = [process.execPath, ...RUN_SOURCE, program]
   const { stdout } = await execa('sh', ['-c', 'ulimit -n 512 && exec "$@"', 'sh', ...node])
   expect(stdout).toBe('undefined')
 })
@@ -94,7 +95,7 @@ test.runIf(mayMount && existsSync('/dev/fuse'))(
     const program = `
       const { examineDirectory } = await import('${new URL('directory-access.ts', import.meta.url)}')
       console.log(String((await examineDirectory(${child.pid}, '${top}/name/current')).isUnexamined))`
-    const flags = ['--import', 'tsx', '--input-type=module', '-e', program]
+    const flags = [...RUN_SOURCE, program]
     expect((await execa(process.execPath, flags)).stdout).toBe('true')
   },
 )
@@ -125,7 +126,7 @@ test.each([
     const { pid, stdin } = (await import('node:child_process')).spawn('cat')
     console.log(String((await examineDirectory(pid, '${top}/name')).fault))
     stdin.end()`
-  const flags = ['--import', 'tsx', '--input-type=module', '-e', program]
+  const flags = [...RUN_SOURCE, program]
   expect(execaSync(process.execPath, flags).stdout).toBe(String(fault))
 })
 
@@ -142,7 +143,7 @@ test.runIf(isRoot)('a denial for the checking account is no fault of another acc
   const program = `
     const { examineDirectory } = await import('${new URL('directory-access.ts', import.meta.url)}')
     console.log(String((await examineDirectory(${child.pid}, '${top}/name')).fault))`
-  const node = [process.execPath, '--import', 'tsx', '--input-type=module', '-e', program]
+  const node = [process.execPath, ...RUN_SOURCE, program]
   const { stdout } = await execa('setpriv', ['--bounding-set=-dac_override', ...node])
   expect(stdout).toBe('undefined')
 })
