@@ -74,6 +74,8 @@ export class Cluster {
   manualIds = new Set()
   /** The JournalNodes whose hosts run without their disks. */
   unmounted = new Set()
+  /** True while a majority of the JournalNodes has old files, so that the journal can have a gap. */
+  hasGoneBack = false
   oldImage = new OldImage(this)
   count
   #checkers

@@ -77,6 +77,7 @@ async function goBack(cluster) {
   for (const slot of stopped) stop(slot)
   await sim.runFor(BOOTED_MS)
   const right = cluster.copyAll()
+  cluster.hasGoneBack = true
   for (const name of JOURNAL_HOSTS.filter(one => one !== options.holder))
     cluster.bootWith(name, random.pick(cluster.backups).get(name))
   await sim.runFor(BOOTED_MS)
@@ -112,6 +113,7 @@ const REMEDIES = {
     cluster.onSeen = undefined
     for (const slot of cluster.nameNodes.values()) stop(slot)
     for (const [name, files] of right) cluster.bootWith(name, files)
+    cluster.hasGoneBack = false
     await cluster.sim.runFor(BOOTED_MS)
     for (const slot of cluster.nameNodes.values()) start(slot)
     await cluster.settle()

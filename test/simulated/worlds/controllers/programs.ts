@@ -79,11 +79,16 @@ export async function nameNodeMain(cluster, id, runtime, self) {
       tailIntervalMs: 2000,
       segmentTxnsMax: SEGMENT_TXNS_MAX,
       updateCommittedTxid: cluster.updateCommittedTxid,
+    }).catch(error => {
+      // Hadoop's NameNode refuses to start at a gap too.
+      if (!cluster.hasGoneBack || error.kind !== 'gap') throw error
+      self.exit(1)
     })
     if (!self.alive) return
     cluster.runningNameNodes.set(id, node)
     const { exitCode, reason } = await node.whenEnded
-    if (reason.includes('cannot follow the edits')) cluster.sim.fail('the journal', reason)
+    if (reason.includes('cannot follow the edits') && !cluster.hasGoneBack)
+      cluster.sim.fail('the journal', reason)
     self.exit(exitCode)
   })
 }
