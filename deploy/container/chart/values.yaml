@@ -57,8 +57,9 @@ datanode:
   heap: 768m
   resources:
     requests: { cpu: 250m, memory: 1Gi }
-  # A DataNode's restart waits up to this long for the end of the NameNodes' rollout.
-  waitSeconds: 1800
+  # The DataNodes' rollout waits for that of the NameNodes, up to three times this long. It goes on
+  # earlier if a NameNode needs longer than this to become ready.
+  waitSeconds: 600
   # Keeps the running DataNodes as they are, whatever the other values say.
   holdRollout: false
 

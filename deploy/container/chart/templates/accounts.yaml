@@ -1,5 +1,6 @@
 {{- $nameNode := include "baton.name" (list . "namenode") }}
 {{- $dataNode := include "baton.name" (list . "datanode") }}
+{{- $nameNodePods := include "baton.pods" (list . "namenode") | splitList " " | toJson }}
 {{- range list $nameNode $dataNode }}
 ---
 apiVersion: v1
@@ -22,7 +23,8 @@ metadata:
   name: {{ $dataNode }}
 rules:
   # For await-namenodes.sh.
-  - { apiGroups: [apps], resources: [statefulsets], resourceNames: [{{ $nameNode }}], verbs: [get] }
+  - { apiGroups: [apps], resources: [statefulsets], resourceNames: [{{ $nameNode }}, {{ $dataNode }}], verbs: [get] }
+  - { apiGroups: [''], resources: [pods], resourceNames: {{ $nameNodePods }}, verbs: [get] }
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
@@ -30,10 +32,7 @@ metadata:
   name: {{ $nameNode }}
 rules:
   # For target-node.sh. The rule stays without fencing, because old pods need it during that rollout.
-  - apiGroups: ['']
-    resources: [pods]
-    resourceNames: {{ include "baton.pods" (list . "namenode") | splitList " " | toJson }}
-    verbs: [get]
+  - { apiGroups: [''], resources: [pods], resourceNames: {{ $nameNodePods }}, verbs: [get] }
   {{- if .Values.activeService.enabled }}
   # For claim-service.sh.
   - { apiGroups: [''], resources: [services], resourceNames: [{{ $nameNode }}-active], verbs: [patch] }

@@ -5,9 +5,10 @@ masquerade the traffic from pods to Services.
 {{- $role := list . "datanode" }}
 {{- $scheme := ternary "https" "http" (or .Values.kerberos.enabled (not (empty .Values.tls.secret))) }}
 {{- $waitSeconds := int .Values.datanode.waitSeconds }}
+{{- $limitSeconds := mul 3 $waitSeconds }}
 {{- include "baton.statefulSet" $role }}
       serviceAccountName: {{ include "baton.name" $role }}
-      terminationGracePeriodSeconds: {{ add $waitSeconds 60 }}
+      terminationGracePeriodSeconds: {{ add $limitSeconds 60 }}
       containers:
         - name: datanode
           {{- if and .Values.kerberos.enabled (not .Values.tls.secret) }}
@@ -30,7 +31,9 @@ masquerade the traffic from pods to Services.
                 command:
                   - /etc/hadoop/conf/await-namenodes.sh
                   - {{ include "baton.name" (list . "namenode") }}
+                  - {{ include "baton.name" $role }}
                   - {{ quote $waitSeconds }}
+                  - {{ quote $limitSeconds }}
           # Ready once the active NameNode has answered a heartbeat. The ports open long before that.
           readinessProbe:
             exec:

@@ -1,24 +1,47 @@
 #!/bin/bash
-# Delays a DataNode's stop while the pods of the StatefulSet $1 are replaced, for up to $2 seconds.
-# If a DataNode and the active NameNode stop together, writers wait for a minute, and open files can
-# become unreadable. The DataNode serves its clients meanwhile.
+# Delays a DataNode's stop while the pods of the StatefulSet $1 are replaced. If a DataNode and the
+# active NameNode stop together, writers wait for a minute, and open files can become unreadable. The
+# DataNode serves its clients meanwhile.
+#
+# Only a rollout of the DataNodes, whose StatefulSet is $2, waits for more than a minute. It goes on
+# if no NameNode's pod has been replaced for $3 seconds, and at the latest after $4 seconds.
 set -u
 # shellcheck disable=SC1091
 . /etc/hadoop/conf/api.sh
+namenodes=$1 datanodes=$2 stuck_seconds=$3 limit_seconds=$4
 
-# Outside a rollout, this is enough for a switchover. A pod on a lost node would never end.
-DELETION_SECONDS=60
+# This is enough for a switchover.
+SHORT_SECONDS=60
+
+read_set() {
+  set=$(call_api "/apis/apps/v1/namespaces/$POD_NAMESPACE/statefulsets/$1?pretty=true" --retry 5)
+}
 
 field() { sed -n "s/^    \"$1\": \"\{0,1\}\([^\",]*\).*/\1/p" <<<"$set" | tail -n 1; }
 
+# A pod that is being deleted does not count as updated.
+is_replacing_namenodes() {
+  read_set "$namenodes" || return
+  [[ $(field generation) == "$(field observedGeneration)" ]] || return 0
+  [[ $(field replicas) != 0 ]] || return
+  [[ $(field currentRevision) != "$(field updateRevision)" || $(field updatedReplicas) != "$(field replicas)" ]]
+}
+
+is_in_own_rollout() {
+  read_set "$datanodes" && [[ $(field currentRevision) != "$(field updateRevision)" ]]
+}
+
+# The times of the pods count, so that the DataNodes do not each wait for a rollout that is stuck.
+is_making_progress() {
+  local number newest
+  read_set "$namenodes" || return
+  newest=$(for ((number = 0; number < $(field replicas); number++)); do
+    call_api "/api/v1/namespaces/$POD_NAMESPACE/pods/$namenodes-$number?pretty=true" --retry 5
+  done | awk -F'"' '/^    "(creation|deletion)Timestamp"/ { print $4 }' | sort | tail -n 1)
+  [[ $newest > $(date -u --date "$stuck_seconds seconds ago" +%FT%TZ) ]]
+}
+
 # The first sleep lets Helm or kubectl change the NameNodes too.
-while sleep 5 && ((SECONDS < $2)); do
-  path="/apis/apps/v1/namespaces/$POD_NAMESPACE/statefulsets/$1?pretty=true"
-  set=$(call_api "$path" --retry 5) || break
-  [[ $(field generation) == "$(field observedGeneration)" ]] || continue
-  [[ $(field replicas) != 0 ]] || break
-  [[ $(field currentRevision) == "$(field updateRevision)" ]] || continue
-  # A pod that is being deleted does not count as updated.
-  [[ $(field updatedReplicas) != "$(field replicas)" ]] || break
-  ((SECONDS < DELETION_SECONDS)) || break
+while sleep 5 && ((SECONDS < limit_seconds)) && is_replacing_namenodes; do
+  ((SECONDS < SHORT_SECONDS)) || { is_in_own_rollout && is_making_progress; } || break
 done
