@@ -84,7 +84,7 @@ const install = (values: object, ...options: string[]) =>
 async function upgrade(first: object, ...steps: readonly object[]) {
   let objects = await render(first)
   for (const values of steps) {
-    running = objects.filter(({ kind }) => kind !== 'Pod')
+    running = objects.filter(({ kind }) => kind !== 'Pod' && kind !== 'Job')
     for (const set of running.filter(({ kind }) => kind === 'StatefulSet')) {
       set.metadata.annotations['meta.helm.sh/release-name'] = 'hdfs'
       set.status = { replicas: set.spec.replicas }
@@ -123,16 +123,21 @@ test.for([
 test('DataNodes are excluded before their removal, and until they return', async () => {
   const summarize = objects => ({
     excluded: find(objects, 'ConfigMap', 'leaving-datanodes').data.hosts,
-    leaving: jobsIn(objects).map(
-      job => job.spec.template.spec.containers[0].env.find(({ name }) => name === 'LEAVING').value,
-    ),
+    jobs: jobsIn(objects).map(({ metadata, spec }) => {
+      const leaving = spec.template.spec.containers[0].env.find(({ name }) => name === 'LEAVING')
+      return `${metadata.name} ${leaving.value}`.trim()
+    }),
   })
   const [four, host] = [{ datanode: { replicas: 4 } }, 'datanode-3.datanode']
-  expect(summarize(await upgrade(four, {}))).toEqual({ excluded: host, leaving: [host] })
-  expect(summarize(await upgrade(four, {}, {}))).toEqual({ excluded: host, leaving: [] })
-  expect(summarize(await upgrade(four, {}, four))).toEqual({ excluded: '', leaving: [''] })
+  const [hook, refresh] = ['baton-decommission', 'baton-refresh-1']
+  const removing = await upgrade(four, {})
+  expect(summarize(removing)).toEqual({ excluded: host, jobs: [refresh, `${hook} ${host}`] })
+  running.push(find(removing, 'Job', hook))
+  expect(summarize(await install(four, '--is-upgrade'))).toEqual({ excluded: '', jobs: [hook] })
+  expect(summarize(await upgrade(four, {}, {}))).toEqual({ excluded: host, jobs: [] })
+  expect(summarize(await upgrade(four, {}, four))).toEqual({ excluded: '', jobs: [refresh] })
   const stopped = { ...four, stop: ['datanode', 'namenode'] }
-  expect(summarize(await upgrade(four, {}, stopped))).toEqual({ excluded: '', leaving: [] })
+  expect(summarize(await upgrade(four, {}, stopped))).toEqual({ excluded: '', jobs: [] })
 })
 
 test('a restore runs only in the upgrade that starts the NameNodes', async () => {
