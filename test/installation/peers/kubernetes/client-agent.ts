@@ -7,13 +7,13 @@ import type { Testbed } from './testbed.ts'
 const CHART = join(ROOT, 'deploy/container/client-agent-chart')
 const AGENT_NAMESPACE = 'baton-agent'
 
-/** Meets the level `restricted`. It is on the control host, where no failure of a node reaches it. */
-const APPLICATION = {
+/** Meets the level `restricted`. */
+const applicationPod = (name: string, nodeName: string) => ({
   apiVersion: 'v1',
   kind: 'Pod',
-  metadata: { name: 'application', namespace: CLIENT_NAMESPACE },
+  metadata: { name, namespace: CLIENT_NAMESPACE },
   spec: {
-    nodeName: 'control',
+    nodeName,
     terminationGracePeriodSeconds: 1,
     securityContext: {
       runAsNonRoot: true,
@@ -32,22 +32,31 @@ const APPLICATION = {
     ],
     volumes: [{ name: 'hdfs-client', configMap: { name: 'hdfs-client' } }],
   },
-}
+})
 
-/** Starts the application's pod. Returns a function that runs a shell script in it. */
-export async function startApplication({
-  cluster,
-}: Testbed): Promise<(script: string) => Promise<string>> {
+/**
+ * Starts the application's pod, by default on the control host, where no failure of a node reaches
+ * it. Returns a function that runs a shell script in the pod.
+ */
+export async function startApplication(
+  { cluster }: Testbed,
+  name = 'application',
+  node = 'control',
+): Promise<(script: string) => Promise<string>> {
   const kubectl = (...args: string[]) => cluster.kubectl(['--namespace', CLIENT_NAMESPACE, ...args])
-  await cluster.apply(APPLICATION)
-  await kubectl('wait', '--for=condition=Ready', 'pod/application', '--timeout=5m')
-  return script => kubectl('exec', 'application', '--', 'sh', '-ec', script)
+  await cluster.apply(applicationPod(name, node))
+  await kubectl('wait', '--for=condition=Ready', `pod/${name}`, '--timeout=5m')
+  return script => kubectl('exec', name, '--', 'sh', '-ec', script)
 }
 
 /** Installs the agent's chart as the manual says. Returns a function that removes it. */
-export async function installAgent({ cluster, image }: Testbed): Promise<() => Promise<unknown>> {
+export async function installAgent(
+  { cluster, image }: Testbed,
+  values: object = {},
+): Promise<() => Promise<unknown>> {
   await cluster.kubectl(['create', 'namespace', AGENT_NAMESPACE])
   const options = [`--namespace=${AGENT_NAMESPACE}`, '--wait', `--set=images.baton=${image}`]
-  await cluster.helm(['install', 'baton-client-agent', CHART, ...options])
+  const command = ['install', 'baton-client-agent', CHART, '--values=-', ...options]
+  await cluster.helm(command, JSON.stringify(values))
   return () => cluster.kubectl(['delete', 'namespace', AGENT_NAMESPACE])
 }

@@ -22,7 +22,7 @@ export const CONTROL = '192.0.2.10'
 const SERVICES = '10.96.0.0/24'
 const API_SERVICE = '10.96.0.1'
 const NODES_MAX = 5
-const VOLUMES_PER_NODE = 24
+const VOLUMES_PER_NODE = 40
 
 const podsOf = (number: number): string => `10.244.${number}.0/24`
 

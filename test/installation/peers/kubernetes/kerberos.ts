@@ -8,6 +8,7 @@ import type { Cluster } from './cluster.ts'
 import type { Installation } from './installation.ts'
 
 export const HTTPFS_HOST = 'hdfs.example.com'
+const CREATE_KEYTABS = join(ROOT, 'deploy/container/create-keytabs.sh')
 const PASSWORD = 'of-a-test'
 
 export class Realm {
@@ -61,10 +62,9 @@ export class Realm {
       ${script}`)
   }
 
-  /** Gives an installation its keytabs, and the values for this realm. */
-  async admit(hdfs: Installation, namePrefix = ''): Promise<void> {
+  /** Gives an installation the keytabs that `script` creates, and the values for this realm. */
+  async admit(hdfs: Installation, namePrefix = '', script = CREATE_KEYTABS): Promise<void> {
     const { namespace } = hdfs
-    const script = join(ROOT, 'deploy/container/create-keytabs.sh')
     await this.run(`mkdir ${namespace}; cd ${namespace}
       sh ${script} ${namespace} '${namePrefix}' ${namePrefix}${HTTPFS_HOST}
       kubectl --namespace ${namespace} create secret generic keytabs --from-file=keytabs`)

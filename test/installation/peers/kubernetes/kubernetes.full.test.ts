@@ -24,14 +24,13 @@ const NODES = ['node1', 'node2', 'node3']
 const LIMIT_MS = 1_800_000
 /** The controllers' sessions expire if the coordination service has no quorum for this long. */
 const SESSION_TIMEOUT_MS = 10_000
+const SLOWLY = { interval: 10_000, timeout: 600_000 }
 const PROMISE = /loses power or network: .* takes over in about/
 const MONITORING = { console: { enabled: true }, prometheus: { enabled: true } }
 /** Leaves room for a second installation on the same nodes. */
+const SMALL_POD = { resources: { requests: { cpu: '10m' } } }
 const SMALL = Object.fromEntries(
-  ['server', 'journalnode', 'namenode', 'datanode'].map(role => [
-    role,
-    { resources: { requests: { cpu: '10m' } } },
-  ]),
+  ['server', 'journalnode', 'namenode', 'datanode'].map(role => [role, SMALL_POD]),
 )
 
 const obstacle = findObstacle()
@@ -76,6 +75,13 @@ async function expectRoutine(operation: () => Promise<unknown>, allowed?: string
 
 const drain = (node: string) =>
   hdfs.kubectl('drain', node, '--ignore-daemonsets', '--delete-emptydir-data')
+
+async function putIntoZones(...zones: string[]): Promise<void> {
+  for (const [at, zone] of zones.entries()) {
+    const label = `topology.kubernetes.io/zone=${zone}`
+    await cluster.kubectl(['label', '--overwrite', 'node', NODES[at], label])
+  }
+}
 
 const untilActive = (pod: string) => until(`${pod} is active`, () => hdfs.isActive(pod), PATIENCE)
 
@@ -138,7 +144,23 @@ async function expectTakeoverAfterPowerLoss(): Promise<void> {
   await expectNothingLost()
 }
 
-describe('an installation of release 0.12.0', { timeout: LIMIT_MS }, () => {
+async function expectMoveToChart(): Promise<void> {
+  const listClaims = () => hdfs.kubectl('get', 'pvc', '--output=jsonpath={..metadata.uid}')
+  const [claims, dataNodes] = [await listClaims(), await listPods('datanode')]
+  await expectRoutine(() => moveToChart(hdfs))
+  // A restart of DataNodes together with NameNodes can make an open file unreadable.
+  expect(await listPods('datanode')).toEqual(dataNodes)
+  await expectRoutine(() => hdfs.upgrade({ datanode: { holdRollout: false } }))
+  await expectDataNodesRestartedLast()
+  expect(await listClaims()).toBe(claims)
+  expect(await inController('namenode-0', 'printenv', 'OWN')).toBe('a\n')
+  expect(await hdfs.fieldOfPods('namenode', 'spec.initContainers[0].image')).toEqual(
+    NAMENODES.map(() => testbed.image),
+  )
+  expect(await asClient('hdfs dfs -cat /first-file')).toBe('namenode-0\n')
+}
+
+describe('an installation of release 0.12.0 without Kerberos', { timeout: LIMIT_MS }, () => {
   beforeAll(async () => {
     if (obstacle !== undefined) return
     hdfs = await testbed.prepare()
@@ -148,38 +170,33 @@ describe('an installation of release 0.12.0', { timeout: LIMIT_MS }, () => {
     client = await Client.start(cluster)
   }, LIMIT_MS)
 
-  test('moves to the chart with its volumes, while a writer continues', async () => {
-    const listClaims = () => hdfs.kubectl('get', 'pvc', '--output=jsonpath={..metadata.uid}')
-    const [claims, dataNodes] = [await listClaims(), await listPods('datanode')]
-    await expectRoutine(() => moveToChart(hdfs))
-    // A restart of DataNodes together with NameNodes can make an open file unreadable.
-    expect(await listPods('datanode')).toEqual(dataNodes)
-    await expectRoutine(() => hdfs.upgrade({ datanode: { holdRollout: false } }))
-    await expectDataNodesRestartedLast()
-    expect(await listClaims()).toBe(claims)
-    expect(await inController('namenode-0', 'printenv', 'OWN')).toBe('a\n')
-    expect(await hdfs.fieldOfPods('namenode', 'spec.initContainers[0].image')).toEqual(
-      NAMENODES.map(() => testbed.image),
-    )
-    expect(await asClient('hdfs dfs -cat /first-file')).toBe('namenode-0\n')
-  })
+  test('moves to the chart with its volumes, while a writer continues', expectMoveToChart)
+})
 
-  test('then takes a rolling upgrade to the image of Hadoop in which hadoop is user 1001', async () => {
-    const rollingUpgrade = (action: string) =>
-      hdfs.inNameNode('namenode-0', `hdfs dfsadmin -rollingUpgrade ${action}`)
-    await rollingUpgrade('prepare')
-    await expect
-      .poll(() => rollingUpgrade('query'), { interval: 15_000, timeout: 600_000 })
-      .toContain('Proceed with rolling upgrade')
-    const images = { hadoop: 'apache/hadoop:3.5.0' }
-    const args = ['-rollingUpgrade', 'started']
-    await expectRoutine(() => hdfs.upgrade({ images, namenode: { args } }))
-    await expectDataNodesRestartedLast()
-    expect(await rollingUpgrade('finalize')).toContain('Rolling upgrade is finalized')
-    await expectRoutine(() => hdfs.upgrade({ namenode: { args: [] } }))
-    expect(await hdfs.inNameNode('namenode-0', 'id -un; id -u hadoop')).toBe('ubuntu\n1001\n')
-    expect(await hdfs.inNameNode('namenode-0', 'hdfs dfs -cat /first-file')).toBe('namenode-0\n')
-    await expectRoutine(() => inController('namenode-0', 'baton', 'switchover'))
+describe('an installation of release 0.12.0 with Kerberos', { timeout: LIMIT_MS }, () => {
+  let realm: Realm
+
+  beforeAll(async () => {
+    if (obstacle !== undefined) return
+    hdfs = await testbed.prepare()
+    realm = await Realm.start(cluster)
+    await installWithKustomize(testbed, hdfs, realm)
+    hdfs.set(SMALL)
+    await hdfs.storeFirstFile()
+    await hdfs.settle()
+    client = await Client.start(cluster, realm.login)
+  }, LIMIT_MS)
+
+  test('moves to the chart with its volumes, while a writer continues', expectMoveToChart)
+
+  test('a second installation with a name prefix shares the cluster and the realm', async () => {
+    const second = await testbed.prepare('lake')
+    await realm.admit(second, 'lake-')
+    second.set({ ...SMALL, nameservice: 'lake' })
+    await second.install()
+    expect(await second.test()).toContain('HDFS has stored a file')
+    await cluster.kubectl(['delete', 'namespace', second.namespace])
+    await expectNothingLost()
   })
 })
 
@@ -240,16 +257,6 @@ describe('a new installation with Kerberos and TLS', { timeout: LIMIT_MS }, () =
     await expect(realm.run(curl)).rejects.toThrow('error: 401')
   })
 
-  test('a second installation, without TLS, shares the cluster and the realm', async () => {
-    const second = await testbed.prepare('lake')
-    await realm.admit(second, 'lake-')
-    second.set({ ...SMALL, nameservice: 'lake' })
-    await second.install()
-    expect(await second.test()).toContain('HDFS has stored a file')
-    await cluster.kubectl(['delete', 'namespace', second.namespace])
-    await expectNothingLost()
-  })
-
   test('the servers log in to each other, and ignore none of their settings', async () => {
     const tickets = readFileSync(join(cluster.control.folder, 'kdc/kdc.log'), 'utf8')
     expect(tickets).toMatch(/zookeeper\/\S+ for zookeeper\//)
@@ -280,8 +287,7 @@ describe('a new installation without Kerberos', { timeout: LIMIT_MS }, () => {
     if (obstacle !== undefined) return
     hdfs = await testbed.prepare()
     await hdfs.kubectl('create', 'quota', 'all', '--hard=requests.cpu=20,requests.memory=40Gi')
-    await hdfs.kubectl('label', 'node', 'node1', 'node2', 'topology.kubernetes.io/zone=a')
-    await hdfs.kubectl('label', 'node', 'node3', 'topology.kubernetes.io/zone=b')
+    await putIntoZones('a', 'a', 'b')
     const beganMs = performance.now()
     hdfs.set(MONITORING)
     await hdfs.install()
@@ -436,6 +442,13 @@ describe('a new installation without Kerberos', { timeout: LIMIT_MS }, () => {
     await expectDataNodesRestartedLast()
   })
 
+  test("a stuck rollout of the NameNodes delays a DataNode's deletion by only a minute", () =>
+    expectRoutine(async () => {
+      await hdfs.upgrade({ namenode: { nodeSelector: { 'kubernetes.io/os': 'none' } } })
+      await hdfs.kubectl('delete', 'pod', 'datanode-0', '--timeout=90s')
+      await hdfs.upgrade({ namenode: { nodeSelector: undefined } })
+    }))
+
   test('a second rollout does not stop the only running NameNode', () =>
     expectRoutine(async () => {
       await hdfs.kubectl('delete', 'pod', 'namenode-0')
@@ -557,7 +570,7 @@ describe('a new installation without Kerberos', { timeout: LIMIT_MS }, () => {
     const { active, standby } = await hdfs.roles()
     const node = await hdfs.nodeOf(active)
     const inApplication = await startApplication(testbed)
-    onTestFinished(await installAgent(testbed), LIMIT_MS)
+    onTestFinished(await installAgent(testbed, SMALL_POD), LIMIT_MS)
     const writing = inApplication('hdfs dfs -mkdir /many $(seq -f /many/%g 2000)')
     const count = (pod: string) =>
       hdfs.exec(pod, 'curl', '-fs', 'localhost:9870/webhdfs/v1/many?op=GETFILESTATUS')
@@ -585,10 +598,14 @@ describe('a new installation without Kerberos', { timeout: LIMIT_MS }, () => {
     await expectNothingLost()
   })
 
-  test('with fencing, a rollout and deletions with a short grace period switch off no node', async () => {
+  test('with fencing, a rollout, deletions with a short grace period and an eviction switch off no node', async () => {
     switches = startSwitches(cluster, teardown)
     await hdfs.kubectl('create', 'secret', 'generic', 'power-switches', ...describeSwitches(NODES))
-    await expectRoutine(() => hdfs.upgrade({ fencing: { enabled: true } }))
+    const namenode = {
+      volumes: [{ name: 'small', emptyDir: { sizeLimit: '1Mi' } }],
+      volumeMounts: [{ name: 'small', mountPath: '/small' }],
+    }
+    await expectRoutine(() => hdfs.upgrade({ fencing: { enabled: true }, namenode }))
     await expectRoutine(() => hdfs.kubectl('rollout', 'restart', 'statefulset/namenode'))
     for (const options of [['--grace-period=1'], ['--grace-period=0', '--force']]) {
       const { active } = await hdfs.roles()
@@ -596,6 +613,13 @@ describe('a new installation without Kerberos', { timeout: LIMIT_MS }, () => {
       await client.untilWrites()
       await hdfs.settle()
     }
+    // The kubelet evicts a pod with an overfull volume as it does under node pressure.
+    const { active, standby } = await hdfs.roles()
+    await hdfs.inNameNode(active, 'head -c 2M /dev/zero >/small/file')
+    await untilActive(standby)
+    expect(await hdfs.kubectl('get', 'events', '--field-selector=reason=Evicted')).toContain(active)
+    await client.untilWrites()
+    await hdfs.settle()
     await expectNothingLost()
     expect(switches.log).toBe('')
   })
@@ -617,6 +641,25 @@ describe('a new installation without Kerberos', { timeout: LIMIT_MS }, () => {
     await client.rollLog()
     await expectNothingLost()
   })
+})
+
+describe('an installation with racks that grows and shrinks', { timeout: LIMIT_MS }, () => {
+  const readReport = (kind: string) => asClient(`hdfs dfsadmin -report ${kind}`)
+  const readRemovalLog = () => hdfs.kubectl('logs', '--selector=job-name=baton-decommission')
+
+  beforeAll(async () => {
+    if (obstacle !== undefined) return
+    hdfs = await testbed.prepare()
+    await putIntoZones('a', 'b', 'c')
+    // A silent DataNode counts as dead after a minute.
+    const hdfsSite = { 'dfs.namenode.heartbeat.recheck-interval': 15_000 }
+    hdfs.set(SMALL)
+    hdfs.set({ racks: { enabled: true }, namenode: { busy: true, hdfsSite } })
+    await hdfs.install()
+    await hdfs.storeFirstFile()
+    await hdfs.settle()
+    client = await Client.start(cluster)
+  }, LIMIT_MS)
 
   test('a third NameNode is added, takes over, and is removed', async () => {
     // `baton status` reports a fault while a listed NameNode does not run.
@@ -628,14 +671,36 @@ describe('a new installation without Kerberos', { timeout: LIMIT_MS }, () => {
     expect(await asClient('hdfs dfs -cat /first-file')).toBe('namenode-0\n')
     await hdfs.upgrade({ namenode: { replicas: 2 } })
     await hdfs.kubectl('wait', '--for=delete', 'pod/namenode-2', '--timeout=5m')
+    expect((await hdfs.exec('namenode-0', 'baton', 'status')).text).not.toContain('pod is up')
     await expectRoutine(() => hdfs.upgrade({ namenode: { listed: 0 } }))
   })
 
-  // No later case restarts the DataNodes. Hadoop would not give an open file two replicas in zone a.
-  test("the DataNodes' racks are the zones of their nodes", async () => {
-    await expectRoutine(() => hdfs.upgrade({ racks: { enabled: true } }))
+  test('it takes a rolling upgrade to the image of Hadoop in which hadoop is user 1001', async () => {
+    const rollingUpgrade = (action: string) =>
+      hdfs.inNameNode('namenode-0', `hdfs dfsadmin -rollingUpgrade ${action}`)
+    await rollingUpgrade('prepare')
+    await expect
+      .poll(() => rollingUpgrade('query'), SLOWLY)
+      .toContain('Proceed with rolling upgrade')
+    const images = { hadoop: 'apache/hadoop:3.5.0' }
+    const args = ['-rollingUpgrade', 'started']
+    await expectRoutine(() => hdfs.upgrade({ images, namenode: { args } }))
+    await expectDataNodesRestartedLast()
+    expect(await rollingUpgrade('finalize')).toContain('Rolling upgrade is finalized')
+    await expectRoutine(() => hdfs.upgrade({ namenode: { args: [] } }))
+    expect(await hdfs.inNameNode('namenode-0', 'id -un; id -u hadoop')).toBe('ubuntu\n1001\n')
+    expect(await hdfs.inNameNode('namenode-0', 'hdfs dfs -cat /first-file')).toBe('namenode-0\n')
+    await expectRoutine(() => inController('namenode-0', 'baton', 'switchover'))
+  })
+
+  test("the DataNodes' racks are still the zones of their nodes", async () => {
     const topology = await asClient('hdfs dfsadmin -printTopology')
-    expect(topology).toMatch(/^Rack: \/a\n( +10\.244\.[12]\..*\n){2}\nRack: \/b\n +10\.244\.3\./)
+    const racks = [...topology.matchAll(/^Rack: (.*)\n +10\.244\.(\d)/gm)]
+    expect(racks.map(([, rack, node]) => `${rack} node${node}`)).toEqual([
+      '/a node1',
+      '/b node2',
+      '/c node3',
+    ])
   })
 
   test('a DataNode is removed only when its blocks are elsewhere, also those of open files', async () => {
@@ -653,15 +718,33 @@ describe('a new installation without Kerberos', { timeout: LIMIT_MS }, () => {
     await until('the open file has a block', hasBlock, PATIENCE)
 
     const shrinking = hdfs.upgrade({ datanode: { replicas: 3 } })
-    const readLog = () => hdfs.kubectl('logs', '--selector=job-name=baton-decommission')
     await expect
-      .poll(readLog, { interval: 5000, timeout: 600_000 })
+      .poll(readRemovalLog, SLOWLY)
       .toContain('the open file /open-file has a block on a DataNode that leaves')
     await inLast('touch /tmp/close')
     await Promise.all([writing, shrinking])
     await hdfs.kubectl('wait', '--for=delete', 'pod/datanode-3', '--timeout=5m')
     expect(await asClient('hdfs dfs -cat /only-replica')).toBe('datanode-3\n')
     expect(await asClient('hdfs dfs -cat /open-file | tail -n 1')).toBe('100000\n')
+    await expectNothingLost()
+    // Otherwise the next DataNode with that address would be decommissioned.
+    await expect.poll(() => readReport('-dead'), SLOWLY).toContain('Decommission Status : Normal')
+  })
+
+  test('a removed DataNode returns, and a dead one is removed only if no block is missing', async () => {
+    await expectRoutine(() => hdfs.upgrade({ datanode: { replicas: 4 } }))
+    expect((await readReport('-live')).match(/Status : Normal/g)).toHaveLength(4)
+    const put = 'hdfs dfs -D dfs.replication=1 -put /etc/hostname /lost-replica'
+    await hdfs.kubectl('exec', 'datanode-3', '--', ...put.split(' '))
+    await hdfs.kubectl('cordon', 'node4')
+    await hdfs.kubectl('delete', 'pod', 'datanode-3')
+
+    const shrinking = hdfs.upgrade({ datanode: { replicas: 3 } })
+    await expect.poll(readRemovalLog, SLOWLY).toContain('is dead, and blocks are missing')
+    await asClient('hdfs dfs -rm /lost-replica')
+    await shrinking
+    await hdfs.kubectl('uncordon', 'node4')
+    await hdfs.settle()
     await expectNothingLost()
   })
 

@@ -3,7 +3,7 @@
  * safe mode then keeps the blocks that are newer than an old image, and that the chart's restore does
  * too. BATON_KUBERNETES works as in `kubernetes.full.test.ts`.
  */
-import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
+import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { Teardown, until } from '../../../support/child.ts'
 import { NAMENODES, PATIENCE } from './installation.ts'
 import type { Installation, Values } from './installation.ts'
@@ -174,34 +174,56 @@ async function backUp(job: string): Promise<string> {
   return /saved the backup (\w+)/.exec(await hdfs.kubectl('logs', `job/${job}`))?.[1] ?? ''
 }
 
-test(
-  'a backup is restored after the loss of all volumes of the NameNodes and JournalNodes, and newer blocks are kept',
-  { timeout: LIMIT_MS },
-  async () => {
-    await install({ backup: { claim: 'data-backups', keep: 1 } })
+/** Follows "Backups" on the chart's page, up to the start of the NameNodes. */
+async function loseVolumesAndRestore(apps: string, restore: string): Promise<void> {
+  await hdfs.upgrade({ stop: ['datanode', 'namenode'], backup: { restore: '' } })
+  const stopped = '--selector=app in (datanode,namenode)'
+  await hdfs.kubectl('wait', '--for=delete', 'pod', stopped, '--timeout=5m')
+  await hdfs.kubectl('delete', 'pvc,pod', `--selector=app in (${apps})`)
+  await hdfs.kubectl('rollout', 'status', 'statefulset/baton-journalnode', '--timeout=5m')
+
+  const backup = { restore }
+  await expect(hdfs.upgrade({ backup, stop: [] })).rejects.toThrow('Keep stop=[datanode]')
+  await hdfs.upgrade({ backup, stop: ['datanode'] })
+}
+
+describe('backups', { timeout: LIMIT_MS }, () => {
+  let name: string
+
+  beforeAll(async () => {
+    if (obstacle !== undefined) return
+    await install({})
     await testbed.cluster.apply({
       apiVersion: 'v1',
       kind: 'PersistentVolumeClaim',
       metadata: { name: 'data-backups', namespace: hdfs.namespace },
       spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
     })
-    await backUp('first')
+  }, LIMIT_MS)
+
+  test('are made on schedule and by hand, and only the newest are kept', async () => {
+    await hdfs.upgrade({ backup: { claim: 'data-backups', keep: 1, schedule: '* * * * *' } })
+    const listBackups = () => hdfs.inVolume('backups', 'ls -d *Z')
+    await expect.poll(listBackups, SLOWLY).toMatch(/^\d+T\d+Z\n$/)
+    await hdfs.upgrade({ backup: { schedule: '0 0 29 2 *' } })
     const checkpoint = ['-safemode enter', '-saveNamespace', '-safemode leave']
     for (const step of checkpoint) await hdfs.inNameNode('namenode-0', `hdfs dfsadmin ${step}`)
-    const name = await backUp('second')
-    expect(await hdfs.inVolume('backups', 'ls -d *Z')).toBe(`${name}\n`)
+    name = await backUp('by-hand')
+    expect(await listBackups()).toBe(`${name}\n`)
+  })
+
+  test("a restore after the loss of the NameNodes' volumes replays the JournalNodes' edits", async () => {
     await hdfs.inNameNode('namenode-0', 'hdfs dfs -put /etc/passwd /etc/group /')
     await expect.poll(countReplicas, SLOWLY).toBe(OLD_REPLICAS + NEWER_REPLICAS)
+    await loseVolumesAndRestore('namenode', name)
+    await hdfs.roles()
+    await hdfs.upgrade({ stop: [] })
+    await hdfs.settle()
+    expect(await hdfs.inNameNode('namenode-0', 'hdfs dfs -cat /passwd')).toContain('root:')
+  })
 
-    await hdfs.upgrade({ stop: ['datanode', 'namenode'] })
-    const stopped = '--selector=app in (datanode,namenode)'
-    await hdfs.kubectl('wait', '--for=delete', 'pod', stopped, '--timeout=5m')
-    await hdfs.kubectl('delete', 'pvc,pod', '--selector=app in (namenode,baton-journalnode)')
-    await hdfs.kubectl('rollout', 'status', 'statefulset/baton-journalnode', '--timeout=5m')
-
-    const backup = { restore: name }
-    await expect(hdfs.upgrade({ backup, stop: [] })).rejects.toThrow('Keep stop=[datanode]')
-    await hdfs.upgrade({ backup, stop: ['datanode'] })
+  test("a restore after the loss of the JournalNodes' volumes too keeps the newer blocks", async () => {
+    await loseVolumesAndRestore('namenode,baton-journalnode', name)
     await resume()
     const { active } = await hdfs.roles()
     await hdfs.upgrade({ stop: [] })
@@ -215,5 +237,5 @@ test(
     await hdfs.settle()
     await hdfs.inNameNode('namenode-0', 'hdfs dfs -cp /first-file /second-file')
     expect(await hdfs.inNameNode('namenode-0', 'hdfs dfs -cat /second-file')).toBe('namenode-0\n')
-  },
-)
+  })
+})
