@@ -13,6 +13,7 @@ import { benchGrowth, GROWTH_FIGURES } from './growth/growth.ts'
 import { benchJournal, JOURNAL_FIGURES } from './journal.ts'
 import { benchLarge, LARGE_FIGURES } from './large/large.ts'
 import { benchMixedLoads, MIXED_FIGURES } from './mixed/mixed.ts'
+import { benchPods, POD_WORKS } from './pods.ts'
 import { benchRouters, ROUTER_SIDES } from './routers.ts'
 import { benchSecured, SECURED_FIGURES } from './secured.ts'
 import { benchWaiting, WAITING_FIGURES } from './waiting.ts'
@@ -79,6 +80,10 @@ bench('client-agent', SOCKET_COUNTS, benchClientAgent, 1).description(
 
 bench('routers', ROUTER_SIDES, benchRouters, 3).description(
   "what an application behind a Router waits when the active NameNode's host is lost; needs root",
+)
+
+bench('pods', POD_WORKS, benchPods, 3).description(
+  "what a pod on Kubernetes waits when the active NameNode's node is lost; needs root",
 )
 
 bench('failover', FAILOVER_FIGURES, benchFailover, 10).description(
