@@ -33,6 +33,9 @@ public class DataNodes {
       Configuration conf = new HdfsConfiguration();
       conf.set("dfs.datanode.data.dir", args[at]);
       conf.set("dfs.datanode.hostname", args[0]);
+      // A stop would otherwise wait 15 minutes for a silent NameNode, where a site kills the JVM.
+      // A running DataNode still tries again for ever.
+      conf.setInt("ipc.client.connect.max.retries.on.timeouts", 0);
       for (String key : new String[] {"address", "http.address", "ipc.address"}) {
         conf.set("dfs.datanode." + key, args[0] + ":0");
       }
