@@ -718,7 +718,9 @@ export class Cluster {
   #spyOnJournal() {
     return spyOnJournal({
       applied: (entry, place) => this.observe({ kind: 'entryApplied', entry, place }),
-      broken: ({ kind, message }) => this.sim.fail('the journal', `${kind}: ${message}`),
+      broken: ({ kind, message }) => {
+        if (kind !== 'gap' || !this.hasGoneBack) this.sim.fail('the journal', `${kind}: ${message}`)
+      },
     })
   }
 
