@@ -615,9 +615,11 @@ describe('a new installation without Kerberos', { timeout: LIMIT_MS }, () => {
     }
     // The kubelet evicts a pod with an overfull volume as it does under node pressure.
     const { active, standby } = await hdfs.roles()
+    const log = join(cluster.host(await hdfs.nodeOf(active)).folder, 'kubelet.log')
     await hdfs.inNameNode(active, 'head -c 2M /dev/zero >/small/file')
     await untilActive(standby)
-    expect(await hdfs.kubectl('get', 'events', '--field-selector=reason=Evicted')).toContain(active)
+    const evicted = `evicted successfully" pod="${NAMESPACE}/${active}"`
+    await until(`${active} is evicted`, () => readFileSync(log, 'utf8').includes(evicted), PATIENCE)
     await client.untilWrites()
     await hdfs.settle()
     await expectNothingLost()
