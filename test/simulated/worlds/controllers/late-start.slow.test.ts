@@ -49,6 +49,23 @@ test('a NameNode that opens its port late, and then is still starting, is not fe
   expect(cluster.runningNameNodes.get('nn1')?.state).toBe('standby')
 })
 
+test('a late NameNode is also spared if an old session has held the lock first', async () => {
+  let fencingCount = 0
+  await start(({ kind }) => (fencingCount += Number(kind === 'fencingStarted')))
+  const { sim, nameNodes, controllers } = cluster
+  for (const slot of [...controllers.values(), ...nameNodes.values()]) slot.process.kill()
+  nameNodes.get('nn2').start()
+  controllers.get('nn2').start()
+  const startedMs = sim.now
+  await until(() => cluster.znodes.lock?.names === 'nn2', 20_000)
+  expect(sim.now - startedMs).toBeGreaterThan(1000)
+  await sim.runFor(1500)
+  nameNodes.get('nn1').start()
+  await until(isSecondActive, 10_000)
+  expect(cluster.runningNameNodes.get('nn1')?.state).toBe('standby')
+  expect(fencingCount).toBe(0)
+})
+
 test('a crash is not taken for a late start by a standby that has just joined', async () => {
   let joinCount = 0
   await start(({ kind }) => (joinCount += Number(kind === 'lockHeldByOther')))

@@ -10,7 +10,7 @@ import type { ZkSession } from '../session/zk-session.ts'
 /**
  * When a cluster starts, the breadcrumb may name a NameNode that takes no calls yet. Hadoop's
  * controller needs some seconds longer to join the election, and tries that port twice, so it spares
- * a NameNode that is only a little late. Ours keeps asking for this long after it has joined.
+ * a NameNode that is only a little late. Ours keeps asking for this long.
  */
 const LATE_START_MS = 5000
 
@@ -78,10 +78,13 @@ export class OldActiveFencing {
     this.#record.setOldActive(target)
     if (!s.isGraceful) return this.#context.emit({ kind: 'runFencing', id, node, isOursWriting })
     const limitMs = this.#settings.gracefulFenceTimeoutMs
+    // After a start, a session from before it can hold the lock for one more timeout.
+    const isStart =
+      s.sinceMs < session.joinedMs + session.timeoutMs + LATE_START_MS &&
+      !otherNameNodes.hasAnswered(node.namenodeId)
     // The lock is not checked between these requests, so they end long before it can expire.
-    const mayStartUntilMs = otherNameNodes.hasAnswered(node.namenodeId)
-      ? -Infinity
-      : Math.min(session.joinedMs + LATE_START_MS, s.sinceMs + session.timeoutMs / 2)
+    const patienceMs = Math.min(LATE_START_MS, session.timeoutMs / 2)
+    const mayStartUntilMs = isStart ? s.sinceMs + patienceMs : -Infinity
     this.#context.event({ kind: 'gracefulFenceStarted', target })
     this.#context.emit({
       kind: 'gracefulFence',
