@@ -258,6 +258,8 @@ test.for([
   [{ common: { coreSite: { 'fs.permissions.umask-mode': 0o77 } } }, 'want string'],
   [{ common: { coreSite: { 'a.limit': 2 ** 63 } } }, '/common/coreSite/a.limit'],
   [{ kerberos: { enabled: true } }, 'needs kerberos.realm'],
+  [{ kerberos: { ...KERBEROS, enabled: false } }, 'would run without Kerberos'],
+  [{ fencing: { enabled: true, scripts: { 'poweroff.sh': 'true' } } }, 'Name them power-off.sh'],
   [{ httpfs: { enabled: true }, kerberos: KERBEROS }, 'HttpFS needs'],
   [{ stop: ['journalnode'] }, 'Add namenode to stop'],
 ] as const)('the mistake %j is refused', ([values, text]) =>

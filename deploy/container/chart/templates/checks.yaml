@@ -33,6 +33,14 @@
 {{- if and $values.kerberos.enabled (not (and $values.kerberos.realm (or $values.kerberos.kdcs $values.kerberos.krb5Conf))) }}
   {{- fail "Kerberos needs kerberos.realm, and kerberos.kdcs or kerberos.krb5Conf." }}
 {{- end }}
+{{- if and (not $values.kerberos.enabled) (or $values.kerberos.realm $values.kerberos.kdcs $values.kerberos.krb5Conf) }}
+  {{- fail "The values name a realm or a KDC, but HDFS would run without Kerberos. Set kerberos.enabled=true, or remove them." }}
+{{- end }}
+{{- with $values.fencing.scripts }}
+  {{- if not (or (hasKey . "power-off.sh") (hasKey . "check.sh") (hasKey . "target-node.sh")) }}
+    {{- fail "No script of fencing.scripts would run. Name them power-off.sh and check.sh." }}
+  {{- end }}
+{{- end }}
 {{- if and $values.httpfs.enabled (not (and $values.kerberos.enabled $values.tls.secret)) }}
   {{- fail "HttpFS needs kerberos.enabled and tls.secret. Otherwise everybody who reaches it could act as any user." }}
 {{- end }}
