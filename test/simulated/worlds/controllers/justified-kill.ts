@@ -10,6 +10,8 @@ import { hasLostCluster, REPAIRED_MS } from './watchdog.ts'
 const ANSWER_MS = 2500
 /** The time that a controller may need to learn that its NameNode has stepped down. */
 const LEARN_MS = 1000
+/** A controller records this often that it still runs. */
+const HEARTBEAT_MS = 2000
 
 /**
  * Checks that a controller kills its NameNode only if the true state of the simulated cluster
@@ -25,6 +27,8 @@ export class JustifiedKillChecker {
   #readyMs = new Map()
   /** For each NameNode, the first and the last moment of the latest cut of its host. */
   #cuts = new Map()
+  /** For each NameNode, the last time at which its controller was neither dead nor stalled. */
+  #controllerRanMs = new Map()
   #breadcrumb = []
   #promisedEpoch = 0
   #isPaused = false
@@ -84,10 +88,10 @@ export class JustifiedKillChecker {
         return
       case 'polled':
         this.#noteCuts()
+        this.#noteControllers()
         return this.#noteSuccessors()
       case 'nameNodeSignalled':
-        if (seen.signal === 'stop' && process.frozenMs === undefined)
-          this.#onFrozen(seen.node, process)
+        if (seen.signal === 'stop' && process.frozenMs === undefined) this.#onFrozen(seen, process)
         if (seen.signal === 'continue') process.frozenMs = undefined
         if (seen.signal === 'kill') this.#judge(seen.node, process)
         return
@@ -126,13 +130,14 @@ export class JustifiedKillChecker {
     }
   }
 
-  #onFrozen(id, process) {
+  #onFrozen({ node: id, by }, process) {
     const cluster = this.#cluster
     if (cluster.isUndisturbed)
       this.#violation(`${id} was frozen, although only a clock was stepped`)
     process.frozenMs = cluster.sim.now
     process.cutOffMs = this.#presentCut(id)?.firstMs
     process.frozenWallMs = this.#wallTime(id)
+    process.controllerRanMs = by === 'watchdog' ? this.#controllerRanMs.get(id) : undefined
     const couldAskMs = Math.max(
       process.steppedDownMs ?? -Infinity,
       cluster.controllerBackMs(id),
@@ -148,6 +153,13 @@ export class JustifiedKillChecker {
     for (const id of cluster.nodes) {
       if (hasLostCluster(cluster, id, other => cluster.isCutOff(id, other)))
         this.#cuts.set(id, { firstMs: this.#presentCut(id)?.firstMs ?? now, lastMs: now })
+    }
+  }
+
+  #noteControllers() {
+    const { sim, controllers } = this.#cluster
+    for (const [id, { process }] of controllers) {
+      if (process?.alive && !process.paused) this.#controllerRanMs.set(id, sim.now)
     }
   }
 
@@ -208,7 +220,8 @@ export class JustifiedKillChecker {
    * A write may have waited since the last confirmation, which was a lease time before the freeze.
    * If the freeze came later, as the watchdog's does, it has waited since the host was cut off.
    */
-  #hasWriteTimedOut(id, { mayBeActive, frozenMs, frozenWallMs, cutOffMs }) {
+  #hasWriteTimedOut(id, process) {
+    const { mayBeActive, frozenMs, frozenWallMs, cutOffMs } = process
     const { sim, sockets, controllers, options } = this.#cluster
     // A controller learns of a waiting write from the sockets, or from the NameNode's web port.
     const showsWrite =
@@ -218,7 +231,22 @@ export class JustifiedKillChecker {
     if (sim.now - frozenMs >= leastMs || sim.now - cutOffMs >= JOURNAL_TIMEOUT_MS) return true
     const wasRestarted = controllers.get(id).process.startedAtMs > frozenMs
     const seemsOver = this.#wallTime(id) - frozenWallMs >= leastMs
-    return wasRestarted && seemsOver && this.#cluster.excuse(RISKS.earlyWriteTimeout)
+    if (wasRestarted && seemsOver) return this.#cluster.excuse(RISKS.earlyWriteTimeout)
+    return this.#mayHaveWaitedUnseen(id, process, wasRestarted)
+  }
+
+  /**
+   * Nothing tests the network between a controller's last run and its watchdog's first attempt to
+   * connect, and a restarted controller does not get the old watchdog's findings. A cut that began
+   * unseen counts from the controller's last run, because a later time could lose a change.
+   */
+  #mayHaveWaitedUnseen(id, { controllerRanMs, cutOffMs }, wasRestarted) {
+    const cluster = this.#cluster
+    if (controllerRanMs === undefined) return false
+    const sessionMs = Number(cluster.conf(id).get('ha.zookeeper.session-timeout.ms'))
+    if (!wasRestarted && cutOffMs > controllerRanMs + sessionMs) return false
+    const lastKnownMs = controllerRanMs - (wasRestarted ? HEARTBEAT_MS : LEASE_MS / 4)
+    return cluster.sim.now - lastKnownMs >= JOURNAL_TIMEOUT_MS && cluster.excuse(RISKS.unseenCut)
   }
 
   #wallTime(id) {

@@ -12,6 +12,7 @@ export const RISKS = {
     'A standby can be killed if its full call queue has rejected its activation, and no request to step down has reached it since',
   unheardStepDown:
     'A standby can be killed if its full call queue has rejected every query of its controller since an operator sent it to standby, and its successor has to fence it',
+  unseenCut: 'The controller cannot see when a waiting write began',
   earlyWriteTimeout: 'A restarted controller measures that time by the wall clock',
   failoverInPause: 'A pause stops no running failover',
   shortPause: 'Clock steps and failing state directories can shorten it',

@@ -1,6 +1,7 @@
 import { afterEach, describe, expect, test } from 'vitest'
 import { JOURNAL_TIMEOUT_MS } from './cluster-conf.ts'
 import { Cluster } from './cluster.ts'
+import { RISKS } from './risks.ts'
 import { watchdogsOn } from './watchdog.ts'
 
 /* What the watchdog does, also with each of its assumptions in deploy/rare-cases.md false. */
@@ -106,6 +107,19 @@ describe.each(Object.entries(FAULTS))('if the controller %s', (_, strike) => {
     repair()
     await sim.runFor(2000)
     expect([nameNode.alive, told.includes('nn1 thawed')]).toEqual([false, false])
+  })
+
+  test("a cut that began before the watchdog's first attempt counts from the last renewal", async () => {
+    const { sim, nameNode } = await start({ sockets: { busyCount: 3, deliveredCount: 3 } })
+    cluster.controllers.get('nn2').process.kill()
+    const repair = strike()
+    await sim.runFor(8300)
+    const reconnect = cluster.cutOff(['nn1'])
+    await sim.runUntil(() => nameNode.frozen)
+    reconnect()
+    repair()
+    await sim.runFor(2000)
+    expect([nameNode.alive, excuses()]).toEqual([false, [`known limit: ${RISKS.unseenCut}`]])
   })
 
   test('a NameNode that has stepped down since is not frozen', async () => {
