@@ -211,15 +211,19 @@ describe("one namespace's view decides nothing for another:", () => {
     expect(connected()).toEqual(['app'])
   })
 
-  test.each([{ lost: ['nn1'] }, { lost: ['nn1', 'nn2'] }])(
-    'a new connection to a busy standby stays, although it was active when the agent lost $lost',
-    async ({ lost }) => {
+  test.each([
+    { lost: ['nn1'], agoMs: 60_000 },
+    { lost: ['nn1', 'nn2'], agoMs: 60_000 },
+    { lost: ['nn1', 'nn2'], agoMs: 4_000 },
+  ])(
+    'a new connection to a busy standby stays, although it was active when the agent lost $lost $agoMs ms ago',
+    async ({ lost, agoMs }) => {
       const { sim, nodes, pods, connected } = await world(['app'])
       pods.app.open.clear()
       for (const id of lost) sim.network.cut('node', id)
       nodes.nn1.state = 'standby'
       nodes.nn2.state = 'active'
-      await sim.runFor(60_000)
+      await sim.runFor(agoMs)
       nodes.nn1.process.pause()
       const socket = pods.app.connect('nn1', { isConnecting: true })
       await sim.runFor(250)

@@ -47,7 +47,8 @@ export class Lookout {
   /** Returns what the watch of a namespace with these sockets begins with. */
   handOver(world: Surroundings, sockets: readonly ListedSocket[]): Nameservice {
     const suspectIds = new Set(this.suspects().map(({ id }) => id))
-    const nameNodes = this.nameNodes.map(each => each.copyFor(world, sockets))
+    const isCutOff = this.nameNodes.every(({ isOverdue }) => isOverdue)
+    const nameNodes = this.nameNodes.map(each => each.copyFor(world, sockets, isCutOff))
     const suspected = nameNodes.filter(({ id }) => suspectIds.has(id))
     return { id: this.#id, nameNodes, span: this.#span, suspected }
   }

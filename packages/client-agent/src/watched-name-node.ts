@@ -73,10 +73,14 @@ export class WatchedNameNode {
   /**
    * Returns this NameNode as another network namespace starts to watch it. The copy has the addresses
    * and the NameNode's past answers, but nothing about its silence. The answer "active" is left out if
-   * the NameNode may have stepped down unheard: its host is silent here, or one of that namespace's
-   * `sockets` has heard from it while it was overdue here.
+   * the NameNode may have stepped down unheard: no NameNode answers here (`isCutOff`), its host is
+   * silent here, or one of that namespace's `sockets` has heard from it while it was overdue here.
    */
-  copyFor(world: Surroundings, sockets: readonly ListedSocket[]): WatchedNameNode {
+  copyFor(
+    world: Surroundings,
+    sockets: readonly ListedSocket[],
+    isCutOff: boolean,
+  ): WatchedNameNode {
     const copy = new WatchedNameNode(this.id, this.address, world)
     const overdueMs = world.runtime.clock.now() - this.#unansweredSinceMs - OVERDUE_MS
     const hasSpokenSince = sockets.some(
@@ -84,7 +88,8 @@ export class WatchedNameNode {
     )
     copy.#ips = this.#ips
     copy.inactiveMs = this.inactiveMs
-    copy.activePeriod = this.host === 'silent' || hasSpokenSince ? undefined : this.activePeriod
+    const mayBeOutdated = isCutOff || this.host === 'silent' || hasSpokenSince
+    copy.activePeriod = mayBeOutdated ? undefined : this.activePeriod
     return copy
   }
 
