@@ -29,6 +29,7 @@ const EVERYTHING = {
   journalnode: { replicas: 5 },
   server: { replicas: 5 },
   datanode: { nodeSelector: { disk: 'large' } },
+  defaultLimits: { cpu: 2, memory: '4Gi' },
   kerberos: KERBEROS,
   tls: { secret: 'tls' },
   backup: { claim: 'backups' },
@@ -136,6 +137,19 @@ test('every container passes a ResourceQuota and the level restricted, and has i
       })
       expect(names).toEqual(expect.arrayContaining(container.volumeMounts.map(({ name }) => name)))
     }
+  }
+})
+
+test('with defaultLimits, every container passes a ResourceQuota on limits, and keeps its own', () => {
+  const ownMemory = {
+    controller: '512Mi',
+    console: '512Mi',
+    service: '64Mi',
+    journalnode: '1Gi',
+    server: '1Gi',
+  }
+  for (const { name, resources } of complete.flatMap(containersOf)) {
+    expect(resources.limits, name).toEqual({ cpu: 2, memory: ownMemory[name] ?? '4Gi' })
   }
 })
 
@@ -261,6 +275,11 @@ test.for([
   [{ kerberos: { ...KERBEROS, enabled: false } }, 'would run without Kerberos'],
   [{ fencing: { enabled: true, scripts: { 'poweroff.sh': 'true' } } }, 'Name them power-off.sh'],
   [{ httpfs: { enabled: true }, kerberos: KERBEROS }, 'HttpFS needs'],
+  [{ namenode: { heap: '4g', resources: { limits: { memory: '4200M' } } } }, 'heap (4g) does not'],
+  [{ datanode: { heap: '2560m' }, defaultLimits: { memory: '2.5Gi' } }, 'pods of datanode'],
+  [{ common: { env: { HADOOP_HEAPSIZE_MAX: 5000 } }, defaultLimits: { memory: '4Gi' } }, '(5000)'],
+  [{ defaultLimits: { cpu: '500m' } }, 'request for cpu (1) is above their limit (500m)'],
+  [{ defaultLimits: { memory: '4GB' } }, '4GB is not an amount'],
   [{ stop: ['journalnode'] }, 'Add namenode to stop'],
 ] as const)('the mistake %j is refused', ([values, text]) =>
   expect(render(values)).rejects.toThrow(text),

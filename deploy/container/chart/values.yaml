@@ -32,6 +32,10 @@ common:
   volumes: []
   volumeMounts: []
 
+# The limits of every container that has none of that kind, as in { cpu: 2, memory: 4Gi }. Without
+# them, a ResourceQuota on limits refuses the pods. Leave room for the commands that you run in a pod.
+defaultLimits: {}
+
 # Each NameNode has its controller in the same pod, so Baton's keys belong into namenode.hdfsSite.
 namenode:
   replicas: 2

@@ -85,7 +85,9 @@ caller can add more. The further argument has `program` (baton or hadoop), and m
   {{- $server := include "baton.principal" (list $root "server") }}
   {{- $_ := set $env "CLIENT_JVMFLAGS" (print "-Djava.security.auth.login.config=/etc/hadoop/conf/jaas.conf -Dzookeeper.server.principal=" $server) }}
 {{- end }}
-{{- range $name, $value := $values.env }}{{ $_ := set $env $name $value }}{{ end -}}
+{{- range $name, $value := $values.env }}{{ $_ := set $env $name $value }}{{ end }}
+{{- $resources := include "baton.resources" (list $root $role ($own.resources | default $values.resources)) }}
+{{- if $isHadoop }}{{ include "baton.checkHeap" (list $role $env.HADOOP_HEAPSIZE_MAX (fromJson $resources)) }}{{ end -}}
 image: {{ ternary (quote $root.Values.images.hadoop) (include "baton.image" $root) $isHadoop }}
 env:
   - name: POD_NAMESPACE
@@ -106,7 +108,7 @@ env:
   {{- range $name, $value := $env }}
   - { name: {{ toJson $name }}, value: {{ include "baton.text" $value | toJson }} }
   {{- end }}
-resources: {{ $own.resources | default $values.resources | toJson }}
+resources: {{ $resources }}
 securityContext:
   allowPrivilegeEscalation: false
   readOnlyRootFilesystem: {{ not $isHadoop }}

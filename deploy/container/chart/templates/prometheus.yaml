@@ -73,7 +73,7 @@ spec:
           readinessProbe:
             httpGet: { path: /-/ready, port: http }
             timeoutSeconds: 5
-          resources: {{ toJson .Values.prometheus.resources }}
+          resources: {{ include "baton.resources" (append $role .Values.prometheus.resources) }}
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
