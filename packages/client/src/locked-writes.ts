@@ -10,8 +10,8 @@ import { isCode, ZooKeeperError } from './core/zookeeper-error.ts'
 
 export interface CallerLock {
   readonly sessionId: bigint
-  /** False if the lock may have been lost. */
-  readonly isHeld: boolean
+  /** True if the lock may have been lost. */
+  readonly isInDoubt: boolean
   /** Returns the `cause` for the error of a write. */
   lossError(): Error
 }
@@ -43,7 +43,7 @@ export function refusedWrite(operation: Operation, lock: CallerLock): ZooKeeperE
 export function blameLoss(error: ZooKeeperError, lock: CallerLock | undefined): ZooKeeperError {
   if (lock === undefined) return error
   const isLost =
-    isCode(error, 'sessionExpired') || (isCode(error, 'connectionLoss') && !lock.isHeld)
+    isCode(error, 'sessionExpired') || (isCode(error, 'connectionLoss') && lock.isInDoubt)
   if (isLost) error.cause ??= lock.lossError()
   return error
 }

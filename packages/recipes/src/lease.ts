@@ -32,6 +32,10 @@ export class Lease {
   readonly #hold: Hold
   #isReleased = false
   #wasLost = false
+  #isSignalTaken = false
+  #lastIsHeld = true
+  /** True if `signal` or `isHeld` has told the holder to stop, so that its work may be incomplete. */
+  #wasToldToStop = false
   readonly #onRelease: (() => void)[] = []
 
   /** @internal */
@@ -47,6 +51,7 @@ export class Lease {
    * process might hold the lock. It stays aborted even if the session turns out to have survived.
    */
   get signal(): AbortSignal {
+    this.#isSignalTaken = true
     return this.#hold.lost.signal
   }
 
@@ -56,7 +61,13 @@ export class Lease {
    * the session has survived.
    */
   get isHeld(): boolean {
-    return !this.#isReleased && this.#hold.isHeld
+    this.#lastIsHeld = !this.isInDoubt
+    return this.#lastIsHeld
+  }
+
+  /** @internal The opposite of `isHeld`, for a caller who is not the holder. */
+  get isInDoubt(): boolean {
+    return this.#isReleased || !this.#hold.isHeld
   }
 
   /**
@@ -69,6 +80,7 @@ export class Lease {
     this.#isReleased = true
     const hold = this.#hold
     this.#wasLost = !hold.isHeld
+    this.#wasToldToStop = !this.#lastIsHeld || (this.#isSignalTaken && hold.lost.signal.aborted)
     hold.count -= 1
     for (const run of this.#onRelease.splice(0)) run()
     if (hold.count > 0) {
@@ -89,9 +101,9 @@ export class Lease {
     return this.#isReleased
   }
 
-  /** @internal After the release, this is `path` if the lease may have been lost before. */
+  /** @internal After the release, this is `path` if the lease was lost or seemed so to its holder. */
   get lostPath(): string | undefined {
-    return this.#wasLost ? this.path : undefined
+    return this.#wasLost || this.#wasToldToStop ? this.path : undefined
   }
 
   /** @internal */
@@ -122,7 +134,7 @@ export class Lease {
   /** @internal Rejects unless the lease is held. During an outage, it waits for the answer. */
   async confirm(signal: AbortSignal): Promise<void> {
     await this.#hold.clearDoubt(signal)
-    if (!this.isHeld) throw this.#nestingError()
+    if (this.isInDoubt) throw this.#nestingError()
   }
 
   /** @internal Aborts the lease's `signal`, which asks the holder to stop and release the lease. */

@@ -259,6 +259,20 @@ describe.each(Object.entries(LOCKS))('run of %s', (_, make) => {
       })
     }))
 
+  test.each([
+    ['signal', lease => (lease.leases?.[0] ?? lease).signal.aborted],
+    ['isHeld', lease => !lease.isHeld],
+  ])('rejects if %s has told its function to stop, although the session survives', (_, mustStop) =>
+    inWorld(async ({ zk, wait, world }) => {
+      const running = make(zk).run(async lease => {
+        world.restartServer(1.5 * SESSION_TIMEOUT_MS)
+        while (!mustStop(lease)) await wait(100)
+        return 'half done'
+      })
+      await expect(running).rejects.toMatchObject({ name: 'LockLostError', result: 'half done' })
+    }),
+  )
+
   test('rejects if its program was suspended for longer than the session', () =>
     inWorld(async ({ zk, wait, self, world }) => {
       const running = make(zk).run(async () => {
