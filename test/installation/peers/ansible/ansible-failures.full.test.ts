@@ -69,7 +69,7 @@ function playIn(folder: string, playbooks: string) {
   return { vars, play: [{ hosts: 'all', gather_facts: false, environment, tasks: [task] }] }
 }
 
-test.each(['0.11.0', 'this release'])(
+test.each(['0.12.0', 'this release'])(
   'the playbooks of %s stop at a failed command, and show its cause',
   async release => {
     const { path: folder, remove } = temporaryDirectory('ansible')

@@ -11,7 +11,7 @@ import { createSwitch, SystemdHost } from '../../systemd/host.ts'
 
 const PACKAGE = 'ansible-core==2.19.15'
 /** The playbooks of 0.6.0 never use `baton adopt`, and those of 0.7.0 always do. */
-const RELEASES = { '0.6.0': '69d3011f', '0.7.0': '03b11957', '0.11.0': '69c085a5' } as const
+const RELEASES = { '0.6.0': '69d3011f', '0.7.0': '03b11957', '0.12.0': 'b420120e' } as const
 
 /** Installs Ansible into the user's cache on first use. Rejects with the reason if that fails. */
 async function install(): Promise<string> {
