@@ -1,10 +1,5 @@
-import { mapCommands, markCommand, unmarked, type HttpReader } from '@baton/runtime'
+import { unmarked, type HttpReader } from '@baton/runtime'
 import type { Message, Viewer } from './console-feed.ts'
-
-/** Keeps the marks, but not the descriptions in them, which a page of 0.11 would show. */
-function inShortForm(text: string): string {
-  return mapCommands(text, command => markCommand(command))
-}
 
 /**
  * Sends server-sent events to one browser. If the browser reads slowly, it gets only the newest
@@ -13,12 +8,12 @@ function inShortForm(text: string): string {
 export class EventStream implements Viewer {
   readonly #reader: HttpReader
   readonly #waiting = new Map<Message, string>()
-  readonly #format: (text: string) => string
+  readonly #keepsMarks: boolean
   #isFull = false
 
   /** Only Baton's own page asks for the marks of commands. */
   constructor(reader: HttpReader, keepsMarks = false) {
-    this.#format = keepsMarks ? inShortForm : unmarked
+    this.#keepsMarks = keepsMarks
     this.#reader = reader
     reader.onDrain = () => this.#onDrain()
     reader.write('retry: 1000\n\n')
@@ -29,8 +24,12 @@ export class EventStream implements Viewer {
   }
 
   show(message: Message, text: string): void {
-    if (this.#isFull) this.#waiting.set(message, text)
-    else this.#isFull = !this.#reader.write(`event: ${message}\ndata: ${this.#format(text)}\n\n`)
+    if (this.#isFull) {
+      this.#waiting.set(message, text)
+      return
+    }
+    const data = this.#keepsMarks ? text : unmarked(text)
+    this.#isFull = !this.#reader.write(`event: ${message}\ndata: ${data}\n\n`)
   }
 
   #onDrain(): void {
