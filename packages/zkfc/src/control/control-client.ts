@@ -10,8 +10,6 @@ import { formatAddress } from '@baton/runtime'
 import type { Address } from '@baton/runtime'
 import type { EventsPage, EventsRequest } from '../history/event-page.ts'
 import type { ControllerReport } from '../reports/report.ts'
-import { upgradeEvent, upgradeReport } from '../reports/older-formats.ts'
-import { eventWithoutOutput, reportWithoutOutput } from '../reports/script-output.ts'
 import type { PauseRequest, ResumeRequest } from '../core/pause-requests.ts'
 import { ControlProtocol } from './control-protocol.ts'
 import type { OutputRequest, StatusReply, StatusRequest } from './control-protocol.ts'
@@ -31,9 +29,6 @@ export type ControllerAnswer<T> =
 /**
  * The client for all requests to a controller. A failed request resolves with a result that
  * describes the failure, and does not reject.
- *
- * A result has the output of scripts only if the request wants it. Controllers of release 0.11
- * send it in any case, so this client removes it.
  */
 export class ControlClient {
   readonly #ipc: IpcClient
@@ -48,9 +43,7 @@ export class ControlClient {
     address: Address,
     request: StatusRequest = {},
   ): Promise<ControllerAnswer<StatusReply>> {
-    return this.#ask(address, ControlProtocol.getControllerStatus, request, reply =>
-      request.wantsOutput ? upgradeReport(reply) : toPublicReport(reply),
-    )
+    return this.#ask(address, ControlProtocol.getControllerStatus, request)
   }
 
   /**
@@ -61,21 +54,18 @@ export class ControlClient {
     address: Address,
     request: EventsRequest & OutputRequest = {},
   ): Promise<ControllerAnswer<EventsPage>> {
-    return this.#ask(address, ControlProtocol.getEvents, request, page => {
-      const events = page.events.map(upgradeEvent)
-      return { ...page, events: request.wantsOutput ? events : events.map(eventWithoutOutput) }
-    })
+    return this.#ask(address, ControlProtocol.getEvents, request)
   }
 
   pause(address: Address, request: PauseRequest): Promise<ControllerAnswer<ControllerReport>> {
-    return this.#ask(address, ControlProtocol.pause, request, toPublicReport)
+    return this.#ask(address, ControlProtocol.pause, request)
   }
 
   resume(
     address: Address,
     request: ResumeRequest = {},
   ): Promise<ControllerAnswer<ControllerReport>> {
-    return this.#ask(address, ControlProtocol.resume, request, toPublicReport)
+    return this.#ask(address, ControlProtocol.resume, request)
   }
 
   /**
@@ -83,7 +73,7 @@ export class ControlClient {
    * refuses if it has nothing to retry.
    */
   retry(address: Address): Promise<ControllerAnswer<ControllerReport>> {
-    return this.#ask(address, ControlProtocol.retry, {}, toPublicReport)
+    return this.#ask(address, ControlProtocol.retry, {})
   }
 
   /**
@@ -111,11 +101,10 @@ export class ControlClient {
     address: Address,
     method: Method<Request, Reply>,
     request: Request,
-    upgrade = (reply: Reply): Reply => reply,
   ): Promise<ControllerAnswer<Reply>> {
     try {
       const value = await this.#ipc.call(address, method, request, this.#options)
-      return { kind: 'answered', value: upgrade(value) }
+      return { kind: 'answered', value }
     } catch (error) {
       if (error instanceof IpcError) return { kind: 'silent', why: error.message, error }
       if (!(error instanceof RemoteException)) throw error
@@ -127,10 +116,6 @@ export class ControlClient {
       return { kind: 'foreign', why, error }
     }
   }
-}
-
-function toPublicReport<Report extends ControllerReport>(report: Report): Report {
-  return reportWithoutOutput(upgradeReport(report))
 }
 
 const UNKNOWN: ReadonlySet<string> = new Set([

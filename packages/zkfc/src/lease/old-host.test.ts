@@ -27,7 +27,7 @@ async function check(codes, { answer = () => ({}), abortMs = undefined } = {}) {
       return { close: () => (seen.openCount -= 1) }
     }
     const network = { resolve: async () => codes.map((_code, at) => `192.0.2.${at}`), connect }
-    const ipc = { call: async ({ port }) => ({ fencingProofs: [], ...(await answer(port)) }) }
+    const ipc = { call: async ({ port }) => answer(port) }
     const stop = new AbortController()
     if (abortMs !== undefined) clock.after(abortMs, () => stop.abort())
     const begunMs = clock.now()

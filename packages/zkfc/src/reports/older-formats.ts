@@ -1,7 +1,7 @@
 /*
- * Reads stored events that lack today's typed fields, and the reports of release 0.11. Only this file
- * and `core/pause-cause.ts` draw a conclusion from the words of a controller. `sent-advice.ts` in
- * the package `hadoop` only finds the commands in them.
+ * Reads stored events that lack today's typed fields. Only this file and `core/pause-cause.ts` draw
+ * a conclusion from the words of a controller. `sent-advice.ts` in the package `hadoop` only finds
+ * the commands in them.
  */
 import type { ControllerEvent, EventOf, FailureKind } from '../core/events.ts'
 import { HOST_IS_SILENT, LEASE_WAS_FIRST } from '../core/fencing/fence-results.ts'
@@ -33,12 +33,6 @@ function withoutQuote({ method, outcome, text }: MethodRehearsal): string {
   if (!isScript(method)) return outcome === 'failed' ? text.replace(QUOTED_BY_SSH, '') : text
   if (outcome === 'failed') return text.replace(QUOTED_BY_CHECK, '$1$2')
   return PASSED_UNQUOTED.test(text) ? text : 'the check has passed'
-}
-
-function separateQuote(rehearsal: MethodRehearsal): MethodRehearsal {
-  const text = withoutQuote(rehearsal)
-  const { textWithOutput = rehearsal.text } = rehearsal
-  return text === rehearsal.text ? rehearsal : { ...rehearsal, text, textWithOutput }
 }
 
 export function upgradeEvent(event: ControllerEvent): ControllerEvent {
@@ -108,13 +102,4 @@ export function addOutages(events: readonly ControllerEvent[]): readonly Control
     recorders.set(key, recorder)
     return recorder.record(event)
   })
-}
-
-interface OlderReport {
-  readonly fencingProofs: readonly MethodRehearsal[]
-}
-
-/** Separates the output of scripts, which release 0.11 quotes in the text of a rehearsal. */
-export function upgradeReport<Report extends OlderReport>(report: Report): Report {
-  return { ...report, fencingProofs: report.fencingProofs.map(separateQuote) }
 }

@@ -1,14 +1,11 @@
 import { expect, test } from 'vitest'
-import { showingOutput } from '../core/fencing/fence-results.ts'
 import { mergeEvents } from './merge-events.ts'
-import { upgradeEvent, upgradeReport } from './older-formats.ts'
-import { eventWithoutOutput, reportWithoutOutput } from './script-output.ts'
+import { upgradeEvent } from './older-formats.ts'
+import { eventWithoutOutput } from './script-output.ts'
 
 const SCRIPT = 'shell(/opt/off)'
 const FAILED = "the check '/opt/check' failed: the command ended with exit code 1"
 const REMARK = '/opt/off has Windows line ends: convert it with dos2unix'
-
-const publish = proof => reportWithoutOutput(upgradeReport({ fencingProofs: [proof] }))
 
 test.each([
   [SCRIPT, 'failed', `login (PLANTED) refused (${FAILED})`, FAILED],
@@ -17,15 +14,11 @@ test.each([
   [SCRIPT, 'partly', 'PLANTED', 'the check has passed'],
   ['sshfence', 'failed', 'nn1 ended with exit code 1 ("PLANTED")', 'nn1 ended with exit code 1'],
 ])(
-  'release 0.11 has quoted %s (%s) as "%s", which only administrators get',
+  'release 0.11 has stored the rehearsal of %s (%s) as "%s", which only administrators get',
   (method, outcome, old, text) => {
-    const proof = { method, outcome, text: old }
-    expect(JSON.stringify(publish(proof))).not.toContain('PLANTED')
-    expect(publish(proof).fencingProofs[0].text).toContain(text)
-    const [upgraded] = upgradeReport({ fencingProofs: [proof] }).fencingProofs
-    expect(showingOutput(upgraded).text).toBe(old)
     const event = upgradeEvent({ kind: 'fencingRehearsed', method, outcome, cause: old })
     expect(eventWithoutOutput(event)).toEqual({ kind: event.kind, method, outcome, cause: text })
+    expect(event.causeWithOutput).toBe(old)
   },
 )
 
@@ -34,9 +27,9 @@ test.each([
   ['failed', '/opt/off does not exist'],
   ['proven', "the check '/opt/check' has passed"],
   ['partly', 'not tried: the method has no check'],
-])('a rehearsal (%s) that quotes nothing stays as it is: %s', (outcome, text) => {
-  const proof = { method: SCRIPT, outcome, text }
-  expect(publish(proof).fencingProofs).toEqual([proof])
+])('a rehearsal (%s) that quotes nothing stays as it is: %s', (outcome, cause) => {
+  const event = { kind: 'fencingRehearsed', method: SCRIPT, outcome, cause }
+  expect(upgradeEvent(event)).toEqual(event)
 })
 
 test('an event with its output and its copy without count once, and the output stays', () => {

@@ -241,7 +241,7 @@ export class Pauses {
 }
 
 /**
- * Each NameNode has one record, which release 0.11 relies on. So a controller's pause carries an
+ * Each NameNode has one record, which every release relies on. So a controller's pause carries an
  * operator's pause along, and neither shortens the other.
  */
 function combine(known: Pause, next: Pause): Pause {
