@@ -48,3 +48,35 @@ test('the stack of an error shows the function that awaited the call', async () 
   const { stack } = await loadSettings().catch(error => error)
   expect(stack).toMatch(/^ZooKeeperError: getData \/missing.*\n(.*\n)?.*loadSettings/)
 })
+
+test('a call with a surplus version, mode or watch is refused, and changes nothing', async () => {
+  await zk.create('/s', 'old')
+  const limit = { timeoutMs: 5000 }
+  const message = expect.stringContaining('too many arguments')
+  const calls = [
+    ['setData', '/s', 'new', limit, 7],
+    ['setACL', '/s', OPEN_ACL_UNSAFE, limit, 7],
+    ['delete', '/s', limit, 7],
+    ['create', '/s/a', null, limit, 'ephemeral'],
+    ['create2', '/s/a/b', null, { parents: true }, 'ephemeral'],
+    ...['exists', 'getData', 'getText', 'getChildren'].map(name => [name, '/s', limit, () => {}]),
+    ['getConfig', limit, () => {}],
+  ]
+  for (const [name, ...given] of calls) {
+    await expect(zk[name](...given), name).rejects.toMatchObject({
+      codeName: 'badArguments',
+      message,
+    })
+  }
+  const steps = [
+    ['create', '/s/a', null, {}, 'ephemeral'],
+    ['setData', '/s', 'new', {}, 7],
+    ['delete', '/s', {}, 7],
+    ['check', '/s', {}, 7],
+  ]
+  for (const [name, ...given] of steps) {
+    expect(() => zk.transaction()[name](...given), name).toThrow('too many arguments')
+  }
+  const untouched = { version: 0, aversion: 0, numChildren: 0 }
+  expect(await zk.exists('/s', limit, undefined)).toMatchObject(untouched)
+})

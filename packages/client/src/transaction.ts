@@ -4,7 +4,7 @@ import type { CreateMode, CreateModeName } from './core/create-mode.ts'
 import { toData } from './core/defaults.ts'
 import { CREATE_OPTIONS, findOperationProblem, opCodeOf } from './core/operation-table.ts'
 import type { CallOptions, CreateOptions, Data, MultiOp, MultiOpResult } from './core/operation.ts'
-import { checkOptions } from './core/options.ts'
+import { checkOptions, surplusProblem, type Surplus } from './core/options.ts'
 
 /** The result of one operation of a transaction. */
 export interface TransactionResult {
@@ -37,11 +37,12 @@ export class Transaction {
     path: string,
     data: Data | string,
     options: CreateMode | CreateModeName | CreateOptions = {},
+    ...surplus: Surplus
   ): this {
     const given = typeof options === 'object' ? options : { mode: options }
     checkOptions(`create ${path}`, given, CREATE_OPTIONS)
     const op = { kind: 'create', path, data: toData(data), ...given } as const
-    const problem = findOperationProblem(op)
+    const problem = surplusProblem(surplus) ?? findOperationProblem(op)
     if (problem !== undefined) throw new RangeError(`create ${path}: ${problem}`)
     return this.#add(opCodeOf(op), {
       path,
@@ -52,17 +53,24 @@ export class Transaction {
     })
   }
 
-  setData(path: string, data: Data | string, version?: Version): this {
-    return this.#add(OpCode.setData, { path, data, version: versionOf(`setData ${path}`, version) })
+  setData(path: string, data: Data | string, version?: Version, ...surplus: Surplus): this {
+    return this.#add(OpCode.setData, {
+      path,
+      data,
+      version: versionOf(`setData ${path}`, version, surplus),
+    })
   }
 
-  delete(path: string, version?: Version): this {
-    return this.#add(OpCode.delete, { path, version: versionOf(`delete ${path}`, version) })
+  delete(path: string, version?: Version, ...surplus: Surplus): this {
+    return this.#add(OpCode.delete, {
+      path,
+      version: versionOf(`delete ${path}`, version, surplus),
+    })
   }
 
   /** Lets the transaction fail unless the znode exists and has this version. */
-  check(path: string, version?: Version): this {
-    return this.#add(OpCode.check, { path, version: versionOf(`check ${path}`, version) })
+  check(path: string, version?: Version, ...surplus: Surplus): this {
+    return this.#add(OpCode.check, { path, version: versionOf(`check ${path}`, version, surplus) })
   }
 
   /** Resolves with one result for each operation, or rejects with a `MultiError` if one fails. */
@@ -79,7 +87,13 @@ export class Transaction {
   }
 }
 
-function versionOf(subject: string, given: Version | undefined): number | undefined {
+function versionOf(
+  subject: string,
+  given: Version | undefined,
+  surplus: Surplus,
+): number | undefined {
+  const problem = surplusProblem(surplus)
+  if (problem !== undefined) throw new RangeError(`${subject}: ${problem}`)
   if (typeof given === 'number') return given
   checkOptions(subject, given, { version: true })
   return given?.version

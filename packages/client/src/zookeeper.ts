@@ -36,7 +36,14 @@ import type {
   WatchMode,
 } from './core/operation.ts'
 import { callProblem, pathOf } from './core/operation-table.ts'
-import { CALL_OPTIONS, checkOptions, describeValue, optionsProblem } from './core/options.ts'
+import {
+  CALL_OPTIONS,
+  checkOptions,
+  describeValue,
+  optionsProblem,
+  surplusProblem,
+  type Surplus,
+} from './core/options.ts'
 import type { OptionNames } from './core/options.ts'
 import { blameLoss, isWrite, refusedWrite } from './locked-writes.ts'
 import type { CallerLock } from './locked-writes.ts'
@@ -386,8 +393,13 @@ export class ZooKeeper {
     return isWrite(operation) ? this.findCallerLock?.(this) : undefined
   }
 
-  #ask<K extends Kind>(operation: OperationOf<K>, options?: CallOptions): Promise<Results[K]> {
-    const problem = options && callProblem(operation.kind, options)
+  #ask<K extends Kind>(
+    operation: OperationOf<K>,
+    options?: CallOptions,
+    surplus?: Surplus,
+  ): Promise<Results[K]> {
+    const problem =
+      (surplus && surplusProblem(surplus)) ?? (options && callProblem(operation.kind, options))
     if (problem !== undefined) return refused(problem, operation.kind, pathOf(operation))
     if (options?.signal?.aborted === true)
       return notSent(options.signal, operation.kind, pathOf(operation))
@@ -402,16 +414,22 @@ export class ZooKeeper {
    * Creates a znode. A mode may be passed instead of the options: `create('/a', data,
    * 'ephemeral')`.
    */
-  create(path: string, data: Data | string, options?: CreateArgument): Promise<string> {
-    return this.#create('create', path, toData(data), creating(options))
+  create(
+    path: string,
+    data: Data | string,
+    options?: CreateArgument,
+    ...surplus: Surplus
+  ): Promise<string> {
+    return this.#create('create', path, toData(data), creating(options), surplus)
   }
 
   create2(
     path: string,
     data: Data | string,
     options?: CreateArgument,
+    ...surplus: Surplus
   ): Promise<Results['create2']> {
-    return this.#create('create2', path, toData(data), creating(options))
+    return this.#create('create2', path, toData(data), creating(options), surplus)
   }
 
   #create<K extends 'create' | 'create2'>(
@@ -419,7 +437,10 @@ export class ZooKeeper {
     path: string,
     data: Data,
     call: CreateCallOptions,
+    surplus: Surplus,
   ): Promise<Results[K]> {
+    const problem = surplusProblem(surplus)
+    if (problem !== undefined) return refused(problem, kind, path)
     const operation = { kind, path, data, ...call } as OperationOf<K>
     if (call.parents !== true) return this.#ask(operation, call)
     return withParents(this, path, call, remaining =>
@@ -427,35 +448,52 @@ export class ZooKeeper {
     )
   }
 
-  delete(path: string, options?: number | WriteOptions): Promise<void> {
+  delete(path: string, options?: number | WriteOptions, ...surplus: Surplus): Promise<void> {
     const call = writing(options)
     const { version = -1 } = call
-    return this.#ask<'delete'>({ kind: 'delete', path, version }, call)
+    return this.#ask<'delete'>({ kind: 'delete', path, version }, call, surplus)
   }
 
   /**
    * Resolves with the znode's Stat, or with undefined if the znode does not exist. A watch that was
    * set on a missing znode fires when the znode is created.
    */
-  exists(path: string, options?: Watch | ReadOptions): Promise<Stat | undefined> {
+  exists(
+    path: string,
+    options?: Watch | ReadOptions,
+    ...surplus: Surplus
+  ): Promise<Stat | undefined> {
     const call = reading(options)
-    return this.#ask<'exists'>({ kind: 'exists', path, watch: call.watch }, call)
+    return this.#ask<'exists'>({ kind: 'exists', path, watch: call.watch }, call, surplus)
   }
 
-  getData(path: string, options?: Watch | ReadOptions): Promise<Results['getData']> {
+  getData(
+    path: string,
+    options?: Watch | ReadOptions,
+    ...surplus: Surplus
+  ): Promise<Results['getData']> {
     const call = reading(options)
-    return this.#ask<'getData'>({ kind: 'getData', path, watch: call.watch }, call)
+    return this.#ask<'getData'>({ kind: 'getData', path, watch: call.watch }, call, surplus)
   }
 
   /** Reads a znode's data as UTF-8 text. A znode without data gives ''. */
-  async getText(path: string, options?: Watch | ReadOptions): Promise<string> {
-    return String((await this.getData(path, options)).data ?? '')
+  async getText(path: string, options?: Watch | ReadOptions, ...surplus: Surplus): Promise<string> {
+    return String((await this.getData(path, options, ...surplus)).data ?? '')
   }
 
-  setData(path: string, data: Data | string, options?: number | WriteOptions): Promise<Stat> {
+  setData(
+    path: string,
+    data: Data | string,
+    options?: number | WriteOptions,
+    ...surplus: Surplus
+  ): Promise<Stat> {
     const call = writing(options)
     const { version = -1 } = call
-    return this.#ask<'setData'>({ kind: 'setData', path, data: toData(data), version }, call)
+    return this.#ask<'setData'>(
+      { kind: 'setData', path, data: toData(data), version },
+      call,
+      surplus,
+    )
   }
 
   getACL(path: string, options?: CallOptions): Promise<Results['getACL']> {
@@ -466,15 +504,24 @@ export class ZooKeeper {
    * Replaces a znode's ACL. The `version` option is compared with the version of the ACL
    * (`Stat.aversion`), not with the version of the data.
    */
-  setACL(path: string, acl: readonly ACL[], options?: number | WriteOptions): Promise<Stat> {
+  setACL(
+    path: string,
+    acl: readonly ACL[],
+    options?: number | WriteOptions,
+    ...surplus: Surplus
+  ): Promise<Stat> {
     const call = writing(options)
     const { version = -1 } = call
-    return this.#ask<'setACL'>({ kind: 'setACL', path, acl, version }, call)
+    return this.#ask<'setACL'>({ kind: 'setACL', path, acl, version }, call, surplus)
   }
 
-  getChildren(path: string, options?: Watch | ReadOptions): Promise<Results['getChildren']> {
+  getChildren(
+    path: string,
+    options?: Watch | ReadOptions,
+    ...surplus: Surplus
+  ): Promise<Results['getChildren']> {
     const call = reading(options)
-    return this.#ask<'getChildren'>({ kind: 'getChildren', path, watch: call.watch }, call)
+    return this.#ask<'getChildren'>({ kind: 'getChildren', path, watch: call.watch }, call, surplus)
   }
 
   /** Makes later reads in this session see every change that was committed before this call. */
@@ -561,9 +608,9 @@ export class ZooKeeper {
   }
 
   /** Reads the ensemble's configuration. `String(data)` has one line per server. */
-  getConfig(options?: Watch | ReadOptions): Promise<Results['getConfig']> {
+  getConfig(options?: Watch | ReadOptions, ...surplus: Surplus): Promise<Results['getConfig']> {
     const call = reading(options)
-    return this.#ask<'getConfig'>({ kind: 'getConfig', watch: call.watch }, call)
+    return this.#ask<'getConfig'>({ kind: 'getConfig', watch: call.watch }, call, surplus)
   }
 
   /** Changes the ensemble's membership, if permitted, and resolves with the new configuration. */

@@ -29,6 +29,15 @@ export function optionsProblem(options: unknown, known: object): string | undefi
   return `timeoutMs is ${describeValue(timeoutMs)}; expected a number of milliseconds`
 }
 
+/** The arguments after the last one that a method takes. The compiler allows none. */
+export type Surplus = readonly never[]
+
+/** Ignoring a surplus argument would drop a version, a mode or a watch that the caller relies on. */
+export function surplusProblem(surplus: Surplus): string | undefined {
+  if (surplus.every(argument => argument === undefined)) return undefined
+  return 'there are too many arguments; put all options into one object, also a version, a mode or a watch'
+}
+
 /** Describes a wrong value, so that the text "5000" does not look like the number. */
 export function describeValue(value: unknown): string {
   if (typeof value === 'string') return `the text ${JSON.stringify(value)}`
