@@ -13,6 +13,13 @@ fail() {
   exit 1
 }
 
+# Without automatic failover, `haadmin -failover` runs a method against both NameNodes, and names the
+# new active one as the target. The variable's spelling depends on the release of Hadoop.
+automatic=$(printenv dfs_ha_automatic_failover_enabled dfs_ha_automatic-failover_enabled)
+if [ -z "${source_address:-}" ] && grep -qix ' *false *' <<<"$automatic"; then
+  fail "the target may be the NameNode that takes over, because automatic failover is off: write the method as shell(/bin/true, PATH/cloud-stop-instance.sh)"
+fi
+
 ip=${address#*/}
 ip=${ip%:*}
 case $ip in

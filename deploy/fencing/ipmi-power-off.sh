@@ -32,6 +32,13 @@ fail() {
 
 [ -n "$host" ] || fail 'neither target_host nor source_host is set: run this script as a fencing method'
 
+# Without automatic failover, `haadmin -failover` runs a method against both NameNodes, and names the
+# new active one as the target. The variable's spelling depends on the release of Hadoop.
+automatic=$(printenv dfs_ha_automatic_failover_enabled dfs_ha_automatic-failover_enabled)
+if [ -z "${source_address:-}" ] && grep -qix ' *false *' <<<"$automatic"; then
+  fail "the target may be the NameNode that takes over, because automatic failover is off: write the method as shell(/bin/true, PATH/ipmi-power-off.sh)"
+fi
+
 # target_address is host/ip:port; the ip may be missing where the name could not be resolved.
 ip=${address#*/}
 ip=${ip%:*}

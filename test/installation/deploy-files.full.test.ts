@@ -141,6 +141,29 @@ describe('the fencing examples', () => {
     },
   )
 
+  test.each([
+    ['ipmi-power-off.sh', 'ipmitool', 'dfs_ha_automatic_failover_enabled'],
+    ['ipmi-check.sh', 'ipmitool', 'dfs_ha_automatic-failover_enabled'],
+    ['cloud-stop-instance.sh', 'aws', 'dfs_ha_automatic-failover_enabled'],
+    ['cloud-check.sh', 'aws', 'dfs_ha_automatic_failover_enabled'],
+  ])(
+    'without automatic failover, %s leaves the NameNode alone that takes over',
+    async (script, tool, automatic) => {
+      await program(tool, 'touch "$0.called"; exit 1')
+      const BATON_BMC_LIST = join(directory, 'bmc.conf')
+      await writeFile(BATON_BMC_LIST, 'nn1.example.com bmc1.example.com admin /etc/secret\n')
+      const callsTool = async (variables: Record<string, string>): Promise<boolean> => {
+        await rm(join(directory, `${tool}.called`), { force: true })
+        expect(run(script, { BATON_BMC_LIST, ...variables }).exitCode).toBe(1)
+        return (await readdir(directory)).includes(`${tool}.called`)
+      }
+      const source = { source_host: target.target_host, source_address: target.target_address }
+      expect(await callsTool({ ...target, [automatic]: 'false' })).toBe(false)
+      expect(await callsTool({ ...source, [automatic]: 'false' })).toBe(true)
+      expect(await callsTool({ ...target, [automatic]: 'true' })).toBe(true)
+    },
+  )
+
   describe('ipmi-power-off', () => {
     const SCRIPTS = ['ipmi-check.sh', 'ipmi-power-off.sh']
     const list = (): string => join(directory, 'bmc.conf')
