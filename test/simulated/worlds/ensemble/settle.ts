@@ -4,7 +4,8 @@ import { readFinalTrees } from './final-trees.ts'
 import { LEDGER, LOCKS, REGISTERS } from './load.ts'
 
 const CONVERGES = { limitMs: 60_000 }
-const BUDGET = { stepsMax: 400_000, timeMsMax: 10_000 }
+/** The steps are the real limit, so that a seed has the same result on a busy machine. */
+const BUDGET = { stepsMax: 400_000, timeMsMax: 600_000 }
 
 /** Waits until all servers serve and the clients get replies again, then checks the history. */
 export async function settle(world) {

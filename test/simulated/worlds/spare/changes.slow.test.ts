@@ -25,5 +25,4 @@ test.each([
     expect(wrong).toEqual([])
     expect(questionCount).toBeGreaterThan(1)
   },
-  120_000,
 )
