@@ -42,6 +42,16 @@ export async function upload(host: SystemdHost, file: string): Promise<string> {
   return path
 }
 
+export async function installDeb(host: SystemdHost, file: string): Promise<string> {
+  return host.mustRun(`dpkg --force-unsafe-io -i ${await upload(host, file)}`)
+}
+
+export async function bootWithDeb(file: string): Promise<SystemdHost> {
+  const host = await bootHost()
+  await installDeb(host, file)
+  return host
+}
+
 /** The edits are below /home, to show that the sandbox accepts them anywhere. */
 export const EDITS = '/home/hdfs/journal'
 

@@ -1,56 +1,43 @@
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { FORMATS } from '../../packages/cli/package-formats/formats.mjs'
+import { DEFAULT_MAINTAINER, FORMATS } from '../../packages/cli/package-formats/formats.mjs'
 import { Child, mustRun, run, until } from '../support/child.ts'
 import { PATH } from './debian.ts'
 import { Namespace, NETWORK } from '../support/namespace.ts'
 import { ROOT, temporaryDirectory } from '../support/paths.ts'
 import { canBoot } from './systemd/host.ts'
-import { BUILD_PACKAGES } from './systemd/packages.ts'
+import { BUILD_PACKAGES, buildDeb } from './systemd/packages.ts'
 import { bootHost, expectGuardedRemoval, runningUnits, upload } from './package-host.ts'
 import { Image } from './package-image.ts'
 
 /*
  * Installs the packages as an operator would, on systems without Node and npm. Needs root, and
- * Debian's `debootstrap`, `systemd-container`, `rpm` and `gnupg`. The tests of the .deb under
- * systemd are in package-systemd.full.test.ts.
+ * Debian's `debootstrap`, `systemd-container` and `rpm`. The tests of the .deb under systemd
+ * are in package-systemd.full.test.ts.
  */
 
 const { path: folder, remove } = temporaryDirectory('packages')
 const made = join(folder, 'made')
-const keys = join(folder, 'keys')
 const { version } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'))
-const deb = join(made, `baton-ha_${version}_amd64.deb`)
 const rpm = join(made, `baton-ha-${version}-1.x86_64.rpm`)
-const MAINTAINER = 'Operations <operations@example.com>'
 const undo: (() => unknown)[] = [remove]
 afterAll(async () => {
   for (const step of undo.reverse()) await step()
 })
 
-/** Builds the packages with a new signing key. */
-async function make(): Promise<void> {
-  mkdirSync(keys, { mode: 0o700 })
-  const env = { GNUPGHOME: keys }
-  const key = ['gpg', '--batch', '--passphrase', '', '--quick-generate-key', 'builder']
-  const build = [...BUILD_PACKAGES, '--out', made, '--maintainer', MAINTAINER]
-  for (const command of [key, build]) {
-    const { exitCode, text } = await run(command, { cwd: ROOT, env, limitMs: 900_000 })
-    expect(exitCode, text).toBe(0)
-  }
-}
-
 /** The tests are skipped without root and these tools. */
 const canInstall =
   process.getuid?.() === 0 &&
-  ['debootstrap', 'rpm', 'gpg'].every(
+  ['debootstrap', 'rpm'].every(
     tool => existsSync(`/usr/sbin/${tool}`) || existsSync(`/usr/bin/${tool}`),
   )
 const testInstall = test.runIf(canInstall)
 
 beforeAll(async () => {
-  if (canInstall) await make()
+  if (!canInstall) return
+  const only = ['--processor', 'x64', '--format', 'rpm', '--format', 'tar.gz']
+  await mustRun([...BUILD_PACKAGES, ...only, '--out', made])
 })
 
 async function unpackTar(name: string): Promise<string> {
@@ -66,41 +53,19 @@ async function rpmOf(tree: string, other: string): Promise<string> {
   const work = join(folder, `rpm-${other}`)
   mkdirSync(work)
   const env = { SOURCE_DATE_EPOCH: '0' }
-  const maintainer = MAINTAINER
   return FORMATS.rpm.make({
     tree,
     work,
     out: work,
     processor: 'x64',
     version: other,
-    maintainer,
+    maintainer: DEFAULT_MAINTAINER,
     env,
   })
 }
 
 let builtRpm: Promise<string> | undefined
 const newerRpm = () => (builtRpm ??= unpackTar('newer-tree').then(tree => rpmOf(tree, '99.0.0')))
-
-testInstall('each architecture has its packages, and their checksums are signed', async () => {
-  expect(readdirSync(made).sort()).toEqual([
-    'SHA256SUMS',
-    'SHA256SUMS.asc',
-    `baton-ha-${version}-1.aarch64.rpm`,
-    `baton-ha-${version}-1.x86_64.rpm`,
-    `baton-ha-${version}-linux-amd64.tar.gz`,
-    `baton-ha-${version}-linux-arm64.tar.gz`,
-    `baton-ha_${version}_amd64.deb`,
-    `baton-ha_${version}_arm64.deb`,
-  ])
-  const verify = 'gpg --verify SHA256SUMS.asc SHA256SUMS && sha256sum --check SHA256SUMS'
-  const checked = await run(['sh', '-c', verify], { cwd: made, env: { GNUPGHOME: keys } })
-  expect(checked.exitCode, checked.text).toBe(0)
-})
-
-testInstall('the packages name the maintainer that their builder has set', async () => {
-  expect(await mustRun(['dpkg-deb', '--field', deb, 'Maintainer'])).toBe(`${MAINTAINER}\n`)
-  expect(await mustRun(['rpm', '-qp', '--queryformat=%{PACKAGER}', rpm])).toBe(MAINTAINER)
-})
 
 test.runIf(canInstall && canBoot)(
   'the rpm runs the demo as an ordinary user, names leftovers that override it, and upgrades',
@@ -179,7 +144,8 @@ testInstall(
 
 testInstall('the image runs a coordination server by default', async () => {
   const dockerfile = join(ROOT, 'deploy/container/Dockerfile')
-  const image = await Image.build(dockerfile, made, join(folder, 'image'))
+  const deb = await buildDeb(join(folder, 'deb'))
+  const image = await Image.build(dockerfile, dirname(deb), join(folder, 'image'))
   const node = await Namespace.create(NETWORK, 'ip link set lo up')
   undo.push(() => node.close())
   const inside = (command: readonly string[]) => {

@@ -8,7 +8,6 @@ const FIRST = [
   'package-install',
   'peers/hadoop/',
   'journal-upgrade',
-  'kerberos-haadmin',
   'journal-exchange',
   'mixed-controllers',
   'kerberos-cluster',

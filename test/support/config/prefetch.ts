@@ -5,16 +5,12 @@
 import { helmProgram } from '../../installation/helm.ts'
 import { hadoopDebian } from '../../installation/systemd/hadoop-hosts.ts'
 import { singleHostDebian } from '../../installation/systemd/host.ts'
-import { debOfCommit, OLDER_COMMIT } from '../../installation/systemd/packages.ts'
 import { fetchPeers } from '../java.ts'
 
 const CACHES = {
   java: fetchPeers,
   helm: helmProgram,
-  debian: () =>
-    singleHostDebian()
-      .then(hadoopDebian)
-      .then(() => debOfCommit(OLDER_COMMIT)),
+  debian: () => singleHostDebian().then(hadoopDebian),
 }
 
 await CACHES[process.argv[2]]()
