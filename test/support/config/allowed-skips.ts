@@ -2,9 +2,8 @@ import type { Reporter } from 'vitest/node'
 
 /** The tests that CI may skip. A pattern is matched against `FILE > SUITE > TITLE`. */
 const ALLOWED_SKIPS = [
-  // These run in `test:full` or `test:peers:all`.
+  // These run in `test:full`.
   /returning-journal-node\.slow\.test\.ts > (the rolls for a JournalNode|if a NameNode is silent)/,
-  /console\/status\.test\.ts > baton status names a JournalNode of Hadoop that was restarted/,
   // These run against Baton's server, and do not apply to Apache's.
   /coordination-sasl\.test\.ts > .*apache.* > a controller without Kerberos logs in/,
   /coordination-tls\.test\.ts > the apache server > the server presents a replaced certificate/,

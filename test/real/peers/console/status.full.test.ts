@@ -127,7 +127,7 @@ test('baton status reports a NameNode in safe mode, and a controller that is dow
   })
 })
 
-test.runIf(import.meta.env.MODE === 'peers-all')(
+test(
   'baton status names a JournalNode of Hadoop that was restarted, and one of another cluster',
   async () => {
     const faults = async () => (await readStatus()).journalNodes.map(one => one.faults)

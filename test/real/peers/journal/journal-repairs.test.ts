@@ -11,7 +11,8 @@ import { RepairedQuorum, startQuorums } from './repaired-quorum.ts'
  * and repairs. `REPAIR_SEEDS=100-399` chooses other seeds. With every fifth seed, all JournalNodes
  * restart after each step. With all seeds, Baton must be able to open what an operator has changed.
  */
-const [FIRST, LAST = FIRST] = (process.env['REPAIR_SEEDS'] ?? '1-6').split('-').map(Number)
+const USUAL_SEEDS = import.meta.env.MODE === 'peers-all' ? '1-6' : '4-6'
+const [FIRST, LAST = FIRST] = (process.env['REPAIR_SEEDS'] ?? USUAL_SEEDS).split('-').map(Number)
 const SEEDS = Array.from({ length: LAST - FIRST + 1 }, (_, at) => FIRST + at)
 const ROUND_COUNT = 6
 const WORK = ['write', 'write', 'roll', 'roll', 'backUp']

@@ -12,7 +12,7 @@ import {
  * The default number of request streams. Both servers are known to answer these seeds in the same
  * way.
  */
-const STREAMS = import.meta.env.MODE === 'peers-all' ? 300 : 55
+const STREAMS = import.meta.env.MODE === 'peers-all' ? 300 : 25
 
 const seed = Number(process.env['BATON_SEED'] ?? 1)
 const seconds = Number(process.env['BATON_SECONDS'] ?? 120)
