@@ -6,7 +6,8 @@ import { expect, test } from 'vitest'
 import { runTogether } from '../test/together/run.ts'
 import * as recipes from './index.ts'
 
-const [FIRST, LAST = FIRST] = (process.env.RECIPE_SEEDS ?? '1-6').split('-').map(Number)
+const USUAL_SEEDS = import.meta.env.MODE === 'full' ? '1-6' : '1-2'
+const [FIRST, LAST = FIRST] = (process.env.RECIPE_SEEDS ?? USUAL_SEEDS).split('-').map(Number)
 const SEEDS = Array.from({ length: LAST - FIRST + 1 }, (_, at) => FIRST + at)
 
 test.each(SEEDS)('recipes on overlapping paths keep their guarantees (seed %i)', async seed => {

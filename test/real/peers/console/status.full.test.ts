@@ -127,21 +127,18 @@ test('baton status reports a NameNode in safe mode, and a controller that is dow
   })
 })
 
-test(
-  'baton status names a JournalNode of Hadoop that was restarted, and one of another cluster',
-  async () => {
-    const faults = async () => (await readStatus()).journalNodes.map(one => one.faults)
-    const txidBefore = (await readStatus()).journalNodes[0].lastTxid
-    await cluster.journalNodes.get(0)?.stop()
-    const path = join(cluster.journalDirectory(0), 'mycluster/current/VERSION')
-    writeFileSync(path, readFileSync(path, 'utf8').replace(/^clusterID=.*/m, 'clusterID=CID-other'))
-    await cluster.startJournalNode(0)
-    const { journalNodes } = await readStatus()
-    // If the standby has just rolled the edit log, the JournalNode may be back in the segment.
-    const isRolled = journalNodes[0].lastTxid !== txidBefore
-    expect(journalNodes[0].faults).toContain(isRolled ? 'otherCluster' : 'restarted')
-    await cluster.java('dfsadmin', 'nn1', ['-rollEdits'])
-    await expect.poll(faults).toEqual([['otherCluster'], [], []])
-    expect((await readStatus()).rules).toContain('journalnode-other-cluster')
-  },
-)
+test('baton status names a JournalNode of Hadoop that was restarted, and one of another cluster', async () => {
+  const faults = async () => (await readStatus()).journalNodes.map(one => one.faults)
+  const txidBefore = (await readStatus()).journalNodes[0].lastTxid
+  await cluster.journalNodes.get(0)?.stop()
+  const path = join(cluster.journalDirectory(0), 'mycluster/current/VERSION')
+  writeFileSync(path, readFileSync(path, 'utf8').replace(/^clusterID=.*/m, 'clusterID=CID-other'))
+  await cluster.startJournalNode(0)
+  const { journalNodes } = await readStatus()
+  // If the standby has just rolled the edit log, the JournalNode may be back in the segment.
+  const isRolled = journalNodes[0].lastTxid !== txidBefore
+  expect(journalNodes[0].faults).toContain(isRolled ? 'otherCluster' : 'restarted')
+  await cluster.java('dfsadmin', 'nn1', ['-rollEdits'])
+  await expect.poll(faults).toEqual([['otherCluster'], [], []])
+  expect((await readStatus()).rules).toContain('journalnode-other-cluster')
+})

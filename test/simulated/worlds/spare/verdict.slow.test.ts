@@ -6,7 +6,8 @@ import { shuffle } from './layout.ts'
 import { fenceTest, FORECAST, obstaclesOn, okToStop, USERS } from './questions.ts'
 import { HOSTS, SECOND, SECOND_SITE, ThreeHosts } from './three-hosts.ts'
 
-const SEED_COUNT = Number(process.env['SPARE_SEEDS'] ?? 16)
+const IS_FULL = import.meta.env.MODE === 'full'
+const SEED_COUNT = Number(process.env['SPARE_SEEDS'] ?? (IS_FULL ? 16 : 8))
 /** An idle NameNode does not notice a cut link. The lease probes of its controller take this long. */
 const NOTICED_AFTER_MS = 4_000
 const NAMING_BOTH = [

@@ -158,7 +158,7 @@ test('the verdict, the findings, the estimate and the exit code of one report ar
     if (broken.length > 0)
       expect.fail(`${broken.join('; ')}\n${status.verdict.text}\n${adviceOf(status)}`)
   })
-  fc.assert(isConsistent, IS_FULL ? { numRuns: 100_000 } : { seed: 1, numRuns: 1_500 })
+  fc.assert(isConsistent, IS_FULL ? { numRuns: 100_000 } : { seed: 1, numRuns: 700 })
 })
 
 /** Restores the components that a finding names, as an operator does who follows its advice. */
@@ -205,7 +205,7 @@ test('the advice ends: each screen names something that is really wrong, until n
     }
     expect(asPiped(buildStatus(facts)).findings).toEqual([])
   })
-  fc.assert(ends, IS_FULL ? { numRuns: 10_000 } : { seed: 1, numRuns: 200 })
+  fc.assert(ends, IS_FULL ? { numRuns: 10_000 } : { seed: 1, numRuns: 100 })
 })
 
 /** Moves a generated cluster into pods. Unlike hosts, pods have one kind of daemon each. */
@@ -229,5 +229,5 @@ test('in a pod, no advice is meant for hosts, and none deletes a pod only becaus
         expect(remedy).not.toContain('delete pod')
     }
   })
-  fc.assert(fitsPods, IS_FULL ? { numRuns: 5_000 } : { seed: 1, numRuns: 700 })
+  fc.assert(fitsPods, IS_FULL ? { numRuns: 5_000 } : { seed: 1, numRuns: 350 })
 })

@@ -113,13 +113,17 @@ async function tryEveryFault(layout: Layout, line: string): Promise<void> {
   }
 }
 
+/** CI tries each kind of step. Other runs, such as the mutation tests, add the further hosts. */
+const IS_CI = import.meta.env.MODE === 'ci'
+
 describe.each([
-  ['a conversion of daemons that were started by hand', BY_HAND, /^h[1239]/],
-  ["a conversion of units, on five hosts and with the site's ZooKeeper", IN_UNITS, /^h[123]/],
-  ['a new cluster', NEW_CLUSTER, /^h[129]/],
-])('in %s', (_, layout, hosts) => {
+  ['a conversion of daemons that were started by hand', BY_HAND, 'h2 h9', 'h1 h3'],
+  ["a conversion of units, on five hosts and with the site's ZooKeeper", IN_UNITS, 'h1 h3', 'h2'],
+  ['a new cluster', NEW_CLUSTER, 'h1 h9', 'h2'],
+])('in %s', (_, layout, usual, further) => {
+  const hosts = IS_CI ? usual : `${usual} ${further}`
   const lines = [...layout.steps, ...layout.wayBack].filter(
-    line => hosts.test(line) && !/format|failover/.test(line),
+    line => hosts.includes(line.split(' ')[0]) && !/format|failover/.test(line),
   )
   test.each(lines)('"%s" survives a fault at every operation', line => tryEveryFault(layout, line))
 })
