@@ -263,7 +263,8 @@ export class FenceIo {
         .slowLookups()
         .some(lookup => lookup.name === node.host && lookup.isWithdrawn === true)
       const unresolved = code === 'unknownHost' || (isUnreachable && isWithdrawn)
-      const closed = code === 'refused' && ({ unreached: 'portClosed' } as const)
+      const isFencingHarmless = fencers.get(node.namenodeId)?.fencesNothing === true
+      const closed = code === 'refused' && ({ unreached: 'portClosed', isFencingHarmless } as const)
       return { ok: false, text: describeError(error), unresolved, isUnreachable, ...closed }
     }
   }

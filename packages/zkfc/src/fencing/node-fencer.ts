@@ -20,6 +20,7 @@ import {
   untried,
 } from '../core/fencing/fence-results.ts'
 import type { FenceAttempt, FenceRequest, FenceTarget } from '../core/fencing/fence-results.ts'
+import { fencesNothing } from '../core/fencing/method-names.ts'
 import type { MethodRehearsal, MethodVerdict } from '../core/fencing/fence-results.ts'
 
 /*
@@ -96,6 +97,11 @@ export class NodeFencer {
   /** True if the operator wants to decide every failover, so that no lease counts. */
   get needsOperator(): boolean {
     return this.#methods.some(method => method.leasePolicy === 'requiresOperator')
+  }
+
+  /** True if every method succeeds without acting on its target. */
+  get fencesNothing(): boolean {
+    return this.methodNames.every(fencesNothing)
   }
 
   /** The display names of the methods, as used in attempts and rehearsals. */

@@ -26,8 +26,8 @@ afterEach(() => cluster.dispose())
 const until = (holds, limitMs) => cluster.sim.runUntil(holds, { limitMs })
 const isSecondActive = () => cluster.activeNameNodes().includes('nn2')
 
-async function start(onEvent) {
-  const options = { seed: 'late start', nodes: ['nn1', 'nn2'], first: 'nn1', onEvent }
+async function start(onEvent, more = {}) {
+  const options = { seed: 'late start', nodes: ['nn1', 'nn2'], first: 'nn1', onEvent, ...more }
   cluster = new LateStartCluster({ ...options, fencesDead: true, isQuiet: true })
   await cluster.start()
   await cluster.sim.runFor(3000)
@@ -64,6 +64,18 @@ test('a late NameNode is also spared if an old session has held the lock first',
   await until(isSecondActive, 10_000)
   expect(cluster.runningNameNodes.get('nn1')?.state).toBe('standby')
   expect(fencingCount).toBe(0)
+})
+
+test('a NameNode that stays down is not awaited if no fencing method could harm it', async () => {
+  await start(undefined, { methods: ['shell(/bin/true)'], isLeaseOff: true })
+  const { sim, nameNodes, controllers } = cluster
+  for (const slot of [...controllers.values(), ...nameNodes.values()]) slot.process.kill()
+  await sim.runFor(10_000)
+  nameNodes.get('nn2').start()
+  controllers.get('nn2').start()
+  const startedMs = sim.now
+  await until(isSecondActive, 10_000)
+  expect(sim.now - startedMs).toBeLessThan(1000)
 })
 
 test('a crash is not taken for a late start by a standby that has just joined', async () => {

@@ -36,6 +36,8 @@ export interface Answers {
     readonly isUnreachable?: boolean
     /** True if it has opened its port, and rejects every call until its start is complete. */
     readonly isStarting?: boolean
+    /** True if its port is closed, and its fencing methods do nothing, like `shell(/bin/true)`. */
+    readonly isFencingHarmless?: boolean
   }
   readonly oldState: CallOutcome
   readonly oldHost: OldHost

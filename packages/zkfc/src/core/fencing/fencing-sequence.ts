@@ -274,7 +274,8 @@ export class FencingSequence implements Core<FencingInput, FencingEffect> {
       return this.#end(answer)
     }
     if (answer !== undefined) {
-      if (!this.#mayBeStarting(answer)) return this.#onStepDownFailed(answer)
+      const isAwaited = this.#mayBeStarting(answer) && answer.isFencingHarmless !== true
+      if (!isAwaited) return this.#onStepDownFailed(answer)
       if (!context.isDue(stepDown.sinceMs + POLL_MS)) return
       context.forget('stepDown')
       stepDown.sinceMs = context.now
