@@ -4,9 +4,6 @@ import type { Reporter } from 'vitest/node'
 const ALLOWED_SKIPS = [
   // These run in `test:full`.
   /returning-journal-node\.slow\.test\.ts > (the rolls for a JournalNode|if a NameNode is silent)/,
-  // These run against Baton's server, and do not apply to Apache's.
-  /coordination-sasl\.test\.ts > .*apache.* > a controller without Kerberos logs in/,
-  /coordination-tls\.test\.ts > the apache server > the server presents a replaced certificate/,
   // Not every npm mirror has the binding for the other architecture.
   /package-npm\.full\.test\.ts > the npm package has the Kerberos binding for x64 and arm64/,
 ]

@@ -21,6 +21,8 @@ const LINES = [
 const DIGEST = 'org.apache.zookeeper.server.auth.DigestLoginModule required'
 const KERBEROS =
   'com.sun.security.auth.module.Krb5LoginModule required useKeyTab=true storeKey=true'
+/** Only `test:peers:all` also runs the cases against Apache's server. */
+const KINDS = import.meta.env.MODE === 'peers-all' ? ['apache', 'baton'] : ['baton']
 
 const teardown = new Teardown()
 afterAll(() => teardown.run())
@@ -46,7 +48,7 @@ describe.skipIf(!hasKdc())('login by SASL', () => {
   afterEach(() => server.stop())
   const askWord = word => server.word(word)
 
-  describe.each(['apache', 'baton'])('against the %s server', kind => {
+  describe.each(KINDS)('against the %s server', kind => {
     /** Writes a JAAS file, and returns the JVM flag that names it. */
     const jaas = (name, text) => {
       const file = join(directory, `${name}.conf`)

@@ -13,6 +13,8 @@ import { startCoordination } from '../../../support/zookeeper.ts'
 
 const NETTY = 'org.apache.zookeeper.ClientCnxnSocketNetty'
 const SUBJECT = 'CN=server,O=Example'
+/** Only `test:peers:all` also runs the cases against Apache's server. */
+const KINDS = import.meta.env.MODE === 'peers-all' ? ['baton', 'apache'] : ['baton']
 
 const teardown = new Teardown()
 afterAll(() => teardown.run())
@@ -35,7 +37,7 @@ async function askJava(port, ...args) {
   return text
 }
 
-describe.each(['baton', 'apache'])('the %s server', kind => {
+describe.each(KINDS)('the %s server', kind => {
   let server
   let port
   const keyStore = () => join(directory, `${kind}.pem`)
