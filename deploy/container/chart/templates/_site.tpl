@@ -32,6 +32,10 @@ hadoop.security.auth_to_local: |-
   RULE:[2:$1/$2@$0]({{ include "baton.principal" (list $root "httpfs") }}@{{ $kerberos.realm }})s/.*/baton-httpfs/
   {{- end }}
   DEFAULT
+{{- if eq $role "datanode" }}
+# A DataNode takes orders, such as those of decommission.sh, only from itself and from this group.
+hadoop.user.group.static.mapping.overrides: dr.who=;hadoop=supergroup
+{{- end }}
 {{- if and $root.Values.httpfs.enabled (eq $role "namenode") }}
 # HttpFS acts for its callers. The default rule would give its name to the HttpFS of other installations too.
 hadoop.proxyuser.baton-httpfs.hosts: '*'

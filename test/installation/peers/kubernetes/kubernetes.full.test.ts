@@ -264,6 +264,12 @@ describe('a new installation with Kerberos and TLS', { timeout: LIMIT_MS }, () =
     expect(await hdfs.kubectl('logs', 'baton-server-1')).not.toContain('WARN:')
   })
 
+  test('a DataNode sends the block report that the removal of another one asks for', async () => {
+    const [address] = await hdfs.fieldOfPods('datanode', 'status.podIP')
+    const command = `hdfs dfsadmin -triggerBlockReport ${address}:9867`
+    expect(await hdfs.inNameNode('namenode-0', command)).toContain('Triggering a full block report')
+  })
+
   test('with the value busy, the edit log is rolled several times a minute', async () => {
     const list = 'ls /var/lib/hadoop/journal/mycluster/current/edits_0* | wc -l'
     const count = async () =>

@@ -72,6 +72,17 @@ find_obstacles() {
   [[ ! $LEAVING ]] || find_open_files $(for host in $LEAVING; do address_of "$host"; done)
 }
 
+# A DataNode that has restarted may have an outdated replica, and then refuses a copy of that block.
+# After a failover, the NameNode deletes no replica before the next block reports, six hours later.
+request_block_reports() {
+  local address
+  until report=$(hdfs dfsadmin -report -live); do sleep 30; done
+  awk -F'[ :]+' '$1 == "Name" { print $2 }' <<<"$report" | while read -r address; do
+    timeout 60 hdfs dfsadmin -triggerBlockReport "$address:9867" </dev/null
+  done
+}
+
+[[ ! $LEAVING ]] || request_block_reports
 while true; do
   is_renewed=$((SECONDS >= RENEWAL_SECONDS))
   obstacles=$(find_obstacles)
