@@ -65,7 +65,7 @@ const FOLDERS = {
   notifications: 'core',
   diagnosis: 'core collector',
   'diagnosis/core': 'comparison facts standing spare spare-text',
-  'diagnosis/core/status': 'evidence view advice rules findings verdict',
+  'diagnosis/core/status': 'evidence takeover advice rules findings verdict',
   host: 'access secrets units daemons configuration resources boot collection logs node',
   setup: 'operations adopt init node',
   console: 'web',

@@ -9,7 +9,7 @@ import {
   type NameNodeFacts,
   type NameserviceFacts,
 } from '../src/core/facts/facts.ts'
-import { takeoverBy } from '../src/core/status/evidence/readiness.ts'
+import { takeoverBy } from '../src/core/standing/readiness.ts'
 import { buildStatus as buildFromAnswers } from '../src/core/status/verdict/status.ts'
 import { asPiped } from '../../runtime/test/as-piped.ts'
 

@@ -1,7 +1,7 @@
 import { fetchLoadSpeed, NOTABLE_LOAD_TXNS } from '@baton/hadoop'
 import { isActive, isBusy, reportOf } from '../../core/facts/answers.ts'
 import { ANSWER_WITHIN_MS, type NameNodeFacts } from '../../core/facts/facts.ts'
-import { countMissingEdits } from '../../core/status/evidence/readiness.ts'
+import { countMissingEdits } from '../../core/standing/readiness.ts'
 import type { NameNodeTools } from './ask-name-node.ts'
 
 /** Finds out how fast the standbys that lag load edits. */

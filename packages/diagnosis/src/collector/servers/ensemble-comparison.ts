@@ -7,7 +7,7 @@ import { parseAddress, type Runtime } from '@baton/runtime'
 import { zooKeeperAccess, type ZooKeeperAccess } from '@baton/zkfc'
 import { valueOf } from '../../core/facts/answers.ts'
 import { isServing } from '../../core/standing/server.ts'
-import { findGap, hasRivalModes } from '../../core/status/evidence/ensemble.ts'
+import { findGap, hasRivalModes } from '../../core/standing/ensemble.ts'
 import {
   ANSWER_WITHIN_MS,
   type CoordinationServerFacts,

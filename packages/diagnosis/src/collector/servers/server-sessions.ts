@@ -18,7 +18,7 @@ import {
 } from '../../core/status/evidence/server-lists.ts'
 import { portOf } from '../../core/facts/answers.ts'
 import { isServing } from '../../core/standing/server.ts'
-import { isStandalone } from '../../core/status/evidence/ensemble.ts'
+import { isStandalone } from '../../core/standing/ensemble.ts'
 import { ANSWER_WITHIN_MS } from '../../core/facts/facts.ts'
 import type { Answer, CoordinationServerFacts, OwnConfig } from '../../core/facts/facts.ts'
 import { silent, toAnswer } from '../answer-of.ts'

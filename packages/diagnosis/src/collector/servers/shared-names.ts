@@ -4,7 +4,7 @@ import type { Address, Network, Runtime } from '@baton/runtime'
 import { isWildcard, readQuorumRule, type QuorumServer } from '@baton/server/membership'
 import { valueOf } from '../../core/facts/answers.ts'
 import { isServing } from '../../core/standing/server.ts'
-import { isStandalone } from '../../core/status/evidence/ensemble.ts'
+import { isStandalone } from '../../core/standing/ensemble.ts'
 import type { CoordinationServerFacts } from '../../core/facts/facts.ts'
 import { isSameServer } from '../../core/status/evidence/server-lists.ts'
 

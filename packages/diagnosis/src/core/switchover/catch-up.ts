@@ -8,7 +8,7 @@
 import { LAG_TXNS_MAX } from '@baton/zkfc'
 import { isAbout } from '../subjects.ts'
 import type { TailingPeriods } from '../comparison/tailing.ts'
-import { estimateLoadMs } from '../status/view/edit-loading.ts'
+import { estimateLoadMs } from '../status/takeover/edit-loading.ts'
 import { ruleOf } from '../status/rules/index.ts'
 import type { NameNodeStatus, NameserviceStatus } from '../status/verdict/status.ts'
 

@@ -6,7 +6,7 @@ import {
   ASSUMED_TXNS_PER_SECOND,
   bareActivationMs,
   estimateLoadMs,
-} from '../status/view/edit-loading.ts'
+} from '../status/takeover/edit-loading.ts'
 import type { NameNodeStatus } from '../status/verdict/status.ts'
 
 const LAST_MAX = 10

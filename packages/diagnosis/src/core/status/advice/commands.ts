@@ -6,7 +6,7 @@ import { batonCmd, hdfsCmdAt, launchedBy } from '@baton/hadoop/cluster-commands'
 import { cmd, shellWord } from '@baton/runtime'
 import { hostOf } from '../../facts/answers.ts'
 import type { Daemon, NameNodeFacts, NameserviceFacts, Unit } from '../../facts/facts.ts'
-import { podOf } from '../evidence/pod-names.ts'
+import { podOf } from '../../facts/pod-names.ts'
 import { describePod, killInPod, logOfPod, podLauncher, restartPod } from './pods.ts'
 
 export type Setup = Pick<NameserviceFacts, 'setup' | 'kubernetes' | 'hosts' | 'portOwners'> &

@@ -6,7 +6,7 @@ import { ageText } from '@baton/runtime'
 import { reportOf, sessionTimeoutOf } from '../../facts/answers.ts'
 import { adviseStatusOn, firewallOf } from './commands.ts'
 import type { NameNodeFacts } from '../../facts/facts.ts'
-import type { View } from '../view/view.ts'
+import type { View } from '../takeover/view.ts'
 
 /** A server checks for expired sessions once a tick, which is at most half a session timeout. */
 const TIMEOUTS_UNTIL_EXPIRY = 2

@@ -9,7 +9,7 @@ import { batonCmd, batonCmdOnOne } from '@baton/hadoop/cluster-commands'
 import { cmd } from '@baton/runtime'
 import { isRefused } from '../../facts/answers.ts'
 import type { Answer, Daemon } from '../../facts/facts.ts'
-import type { Pod } from '../evidence/pod-names.ts'
+import type { Pod } from '../../facts/pod-names.ts'
 
 /** The names of the containers in the chart of `deploy/container`. */
 const CONTAINERS: Readonly<Record<Daemon, string>> = {

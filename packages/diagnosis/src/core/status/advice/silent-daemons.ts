@@ -7,7 +7,7 @@ import { commandForLog, commandOn, logCommand, type Setup } from './commands.ts'
 import type { AnswerAt } from '../evidence/evidence.ts'
 import type { Answer, Daemon, NameserviceFacts } from '../../facts/facts.ts'
 import { adviseOnProcess } from './local-causes.ts'
-import { podOf } from '../evidence/pod-names.ts'
+import { podOf } from '../../facts/pod-names.ts'
 import { adviseOnSilentPod } from './pods.ts'
 
 /** A daemon that hangs needs `restart`, because `start` does nothing while its process exists. */

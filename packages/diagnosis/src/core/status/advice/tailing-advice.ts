@@ -5,8 +5,8 @@ import { cmd } from '@baton/runtime'
 import { valueOf } from '../../facts/answers.ts'
 import { startCommandFor } from './commands.ts'
 import type { NameNodeFacts } from '../../facts/facts.ts'
-import { runsInPods } from '../evidence/pod-names.ts'
-import type { View } from '../view/view.ts'
+import { runsInPods } from '../../facts/pod-names.ts'
+import type { View } from '../takeover/view.ts'
 
 const RESTART_JOURNAL_NODES = `restart the JournalNodes one at a time. After each one, wait until ${batonCmd('journal ls')} exits with 0, or the active NameNode shuts down`
 

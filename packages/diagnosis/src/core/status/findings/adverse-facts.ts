@@ -12,7 +12,7 @@ import { findHost } from '../evidence/evidence.ts'
 import { findLocalUnit } from '../advice/local-causes.ts'
 import { failuresIn } from '../rules/failed-activation.ts'
 import type { Finding } from '../rules/index.ts'
-import type { View } from '../view/view.ts'
+import type { View } from '../takeover/view.ts'
 
 type Read = (daemon: AskedDaemon, view: View) => readonly string[]
 

@@ -11,12 +11,12 @@ import { IDENTITY_RULE_NAMES } from '../../rule-names.ts'
 import { isLate, valueOf } from '../../facts/answers.ts'
 import { awaitsFirstEdits } from '../rules/conversion.ts'
 import type { NameNodeFacts } from '../../facts/facts.ts'
-import { takeoverBy } from '../evidence/readiness.ts'
+import { takeoverBy } from '../../standing/readiness.ts'
 import { haveSameReason, type Reasoned } from '../evidence/reasons.ts'
 import { waitsForOtherProblems } from '../rules/outage.ts'
 import { ruleOf, type Finding } from '../rules/index.ts'
 import { findUnguardedManual } from '../rules/still-manual.ts'
-import type { View } from '../view/view.ts'
+import type { View } from '../takeover/view.ts'
 
 /** A finding has its reason until its cause is marked. */
 type Judged = Finding & Reasoned

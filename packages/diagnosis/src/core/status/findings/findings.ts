@@ -7,14 +7,14 @@ import { findSingleNameNode } from '../rules/conversion.ts'
 import { describeDenials, isDenied } from '../evidence/denials.ts'
 import { listMembers } from '../evidence/evidence.ts'
 import type { Answer } from '../../facts/facts.ts'
-import { runsInPods } from '../evidence/pod-names.ts'
+import { runsInPods } from '../../facts/pod-names.ts'
 import { ADVICE_ON_SILENT_PODS } from '../advice/pods.ts'
 import { ruleOf, RULES, type RuleName, type Finding } from '../rules/index.ts'
 import { isEverythingDown } from '../rules/outage.ts'
 import { referToOthers, type Found } from '../rules/rule.ts'
 import { explainUnresolved } from '../advice/silent-daemons.ts'
 import { findUnidentified } from './unidentified-servers.ts'
-import { listAnswers, adviseOnRefusal, type View } from '../view/view.ts'
+import { listAnswers, adviseOnRefusal, type View } from '../takeover/view.ts'
 
 export function collectFindings(view: View): readonly Finding[] {
   // A host that is cut off learns nothing from the silence of these servers.

@@ -12,13 +12,13 @@ import type { Daemon, HostFacts, NameNodeFacts } from '../../facts/facts.ts'
 import { collectFindings, CUT_OFF } from './findings.ts'
 import { findProcess } from '../advice/local-causes.ts'
 import { findOutlivedLock } from '../advice/lock-holder.ts'
-import { podOf, runsInPods } from '../evidence/pod-names.ts'
+import { podOf, runsInPods } from '../../facts/pod-names.ts'
 import { ADVICE_ON_SILENT_PODS, adviseOnUnreachedPod } from '../advice/pods.ts'
 import type { Reasoned } from '../evidence/reasons.ts'
 import { adviseWhileHostIsLost, findWaitForTakeover } from '../rules/outage.ts'
 import { ruleOf, type Finding } from '../rules/index.ts'
 import { adviseBeforeStart, explainUnresolved } from '../advice/silent-daemons.ts'
-import type { View } from '../view/view.ts'
+import type { View } from '../takeover/view.ts'
 
 /** The rules that advise starting one silent component, in the order in which daemons start. */
 const RESTART_RULES: readonly Finding['rule'][] = [

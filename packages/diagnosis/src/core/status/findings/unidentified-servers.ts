@@ -4,7 +4,7 @@ import { about } from '../../subjects.ts'
 import { reportOf } from '../../facts/answers.ts'
 import { locate } from '../evidence/daemons.ts'
 import type { FindingOf } from '../rules/rule.ts'
-import type { View } from '../view/view.ts'
+import type { View } from '../takeover/view.ts'
 
 /**
  * Returns the only finding about a nameservice whose servers are all silent, and may be Routers. The

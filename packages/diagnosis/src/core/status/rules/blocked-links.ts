@@ -4,7 +4,7 @@ import { NOUNS } from '../../spare-text/words.ts'
 import { about } from '../../subjects.ts'
 import { findBlockedLinks } from '../evidence/blocked-links.ts'
 import { firewallOf } from '../advice/commands.ts'
-import { takeoverBy } from '../evidence/readiness.ts'
+import { takeoverBy } from '../../standing/readiness.ts'
 import { defineRules } from './rule.ts'
 
 export const BLOCKED_LINK_RULES = defineRules([

@@ -32,7 +32,7 @@ import {
   adviseStart,
   verbFor,
 } from '../advice/silent-daemons.ts'
-import { findAddresses, type View } from '../view/view.ts'
+import { findAddresses, type View } from '../takeover/view.ts'
 import { failuresIn, listUnknownTo } from './failed-activation.ts'
 import { defineRules, errorIfNoCandidate, type Found } from './rule.ts'
 

@@ -11,10 +11,10 @@ import { about } from '../../subjects.ts'
 import { causeOf, hostOf, isRefused, reportOf, valueOf } from '../../facts/answers.ts'
 import type { NameNodeFacts } from '../../facts/facts.ts'
 import { runsJava, commandToBootstrap } from '../advice/commands.ts'
-import { runsInPods } from '../evidence/pod-names.ts'
+import { runsInPods } from '../../facts/pod-names.ts'
 import { adviseStarts } from './members.ts'
 import type { FindingOf } from './rule.ts'
-import type { View } from '../view/view.ts'
+import type { View } from '../takeover/view.ts'
 
 /** The advice for site files that define no pair of NameNodes. */
 export const ADVICE_WITHOUT_HA =

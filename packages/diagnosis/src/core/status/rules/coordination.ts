@@ -14,10 +14,10 @@ import {
 import { hasDiskFault, isServing } from '../../standing/server.ts'
 import { commandForLog, firewallOf, restartThere, runsJava } from '../advice/commands.ts'
 import { NO_ANSWER, type CoordinationServerFacts, type NameNodeFacts } from '../../facts/facts.ts'
-import { runsInPods } from '../evidence/pod-names.ts'
+import { runsInPods } from '../../facts/pod-names.ts'
 import { adviseOnClosingServers } from '../advice/silent-daemons.ts'
-import { lacksServerQuorum } from '../view/takeover-quorums.ts'
-import type { View } from '../view/view.ts'
+import { lacksServerQuorum } from '../takeover/takeover-quorums.ts'
+import type { View } from '../takeover/view.ts'
 import { adviseRecovery, adviseStarts } from './members.ts'
 import { defineRules, showAsUnusable, showUnlessSilent, type Found } from './rule.ts'
 

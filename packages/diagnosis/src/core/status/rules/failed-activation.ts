@@ -12,8 +12,8 @@ import {
   runsJava,
 } from '../advice/commands.ts'
 import type { NameNodeFacts } from '../../facts/facts.ts'
-import { runsInPods } from '../evidence/pod-names.ts'
-import type { View } from '../view/view.ts'
+import { runsInPods } from '../../facts/pod-names.ts'
+import type { View } from '../takeover/view.ts'
 import { adviseOnSilence, answersItsController } from './silent-name-node.ts'
 
 export interface Failing {

@@ -16,7 +16,7 @@ import { CREATE_KEY_FOR_HADOOP } from '../../facts/hadoop-ssh-keys.ts'
 import { findLeaseFault } from '../evidence/lease-faults.ts'
 import { FENCES_NOTHING } from '../advice/fencing-words.ts'
 import { haveSameReason, type Reasoned } from '../evidence/reasons.ts'
-import type { View } from '../view/view.ts'
+import type { View } from '../takeover/view.ts'
 import { defineRules, type Found } from './rule.ts'
 
 const key = 'dfs.ha.fencing.methods'

@@ -14,7 +14,7 @@ import {
 } from '../evidence/identity.ts'
 import { faultsOf } from '../../standing/journal-node.ts'
 import { lacksMajority } from '../../spare/majority.ts'
-import type { View } from '../view/view.ts'
+import type { View } from '../takeover/view.ts'
 import { defineRules, type Found } from './rule.ts'
 
 const LOST_JOURNALS = '"Lost journals" in deploy/runbook.md'

@@ -4,8 +4,8 @@ import { listProblems, reportOf } from '../../facts/answers.ts'
 import { hasDiskFault } from '../../standing/server.ts'
 import { commandForLog, commandOn } from '../advice/commands.ts'
 import type { NameNodeFacts } from '../../facts/facts.ts'
-import { isChangingServer } from '../evidence/readiness.ts'
-import type { View } from '../view/view.ts'
+import { isChangingServer } from '../../standing/readiness.ts'
+import type { View } from '../takeover/view.ts'
 
 export function adviseOnElection(view: View, node: NameNodeFacts): string {
   const { id, host, controller } = node

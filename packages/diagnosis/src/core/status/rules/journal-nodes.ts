@@ -18,7 +18,7 @@ import type { JournalFault, JournalNodeFacts, NameNodeFacts } from '../../facts/
 import { faultsOf, isMissing, JOURNAL_FAULTS } from '../../standing/journal-node.ts'
 import { lacksMajority } from '../../spare/majority.ts'
 import { refusesEdits, refusesNewWriter } from '../../standing/journal-node.ts'
-import { isJournalUnsure, type View } from '../view/view.ts'
+import { isJournalUnsure, type View } from '../takeover/view.ts'
 import { adviseNewJournal, adviseRecovery, adviseStarts, COPY_JOURNAL } from './members.ts'
 import {
   defineRules,

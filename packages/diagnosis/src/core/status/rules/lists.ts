@@ -4,7 +4,7 @@ import { about } from '../../subjects.ts'
 import type { MemberList } from '../../facts/member-list.ts'
 import { groupLists } from '../../spare/lists.ts'
 import { nameParties } from '../../spare-text/words.ts'
-import type { View } from '../view/view.ts'
+import type { View } from '../takeover/view.ts'
 import { defineRules } from './rule.ts'
 
 type Groups = ReadonlyMap<string, readonly MemberList[]>

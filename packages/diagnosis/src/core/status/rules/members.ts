@@ -7,7 +7,7 @@ import type { Daemon } from '../../facts/facts.ts'
 import { refusesNewWriter } from '../../standing/journal-node.ts'
 import { lacksMajority } from '../../spare/majority.ts'
 import { adviseBeforeStart, adviseInsteadOfStart, verbFor } from '../advice/silent-daemons.ts'
-import type { View } from '../view/view.ts'
+import type { View } from '../takeover/view.ts'
 
 /** Hadoop's JournalNode cannot fill an empty journal. A copy that lags could outvote an acknowledged edit. */
 export const COPY_JOURNAL = `run ${hdfsCmd('dfsadmin', '-rollEdits')}, and copy the directory of the journal, with its owner, from a JournalNode that ${batonCmd('status')} shows with the newest txid`

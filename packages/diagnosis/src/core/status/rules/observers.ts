@@ -3,7 +3,7 @@ import { valueOf } from '../../facts/answers.ts'
 import { transitionCommand } from '../../standing/observer-commands.ts'
 import { adviseStart } from '../advice/silent-daemons.ts'
 import type { NameNodeFacts } from '../../facts/facts.ts'
-import type { View } from '../view/view.ts'
+import type { View } from '../takeover/view.ts'
 
 function isHealthyIn(state: 'standby' | 'observer', { status, health }: NameNodeFacts): boolean {
   return valueOf(status)?.state === state && (valueOf(health) ?? '') === ''

@@ -7,7 +7,7 @@ import { classifySafeMode, isUnhealthyInSafeMode } from '@baton/hadoop'
 import { batonCmdOnOne } from '@baton/hadoop/cluster-commands'
 import { joinIds, mayServeOthers, valueOf } from '../../facts/answers.ts'
 import type { NameNodeFacts } from '../../facts/facts.ts'
-import type { View } from '../view/view.ts'
+import type { View } from '../takeover/view.ts'
 
 export const OLD_IMAGE_GUIDE = '"Start from an old image" in deploy/backup.md'
 

@@ -1,9 +1,9 @@
 /** Rules that establish that there is one lock, and that only the controllers compete for it. */
 import { about } from '../../subjects.ts'
 import { hostOf, portOf, reportOf } from '../../facts/answers.ts'
-import { isStandalone } from '../evidence/ensemble.ts'
+import { isStandalone } from '../../standing/ensemble.ts'
 import type { CoordinationServerFacts, NameNodeFacts } from '../../facts/facts.ts'
-import type { View } from '../view/view.ts'
+import type { View } from '../takeover/view.ts'
 import { defineRules } from './rule.ts'
 
 const key = 'ha.zookeeper.quorum'

@@ -26,11 +26,11 @@ import {
   findOutlivedLock,
 } from '../advice/lock-holder.ts'
 import type { OutlivedLock } from '../advice/lock-holder.ts'
-import { runsInPods } from '../evidence/pod-names.ts'
-import { isChangingServer, takeoverBy } from '../evidence/readiness.ts'
+import { runsInPods } from '../../facts/pod-names.ts'
+import { isChangingServer, takeoverBy } from '../../standing/readiness.ts'
 import { adviseBeforeStart, adviseInsteadOfStart } from '../advice/silent-daemons.ts'
-import { isFailoverPaused } from '../view/paused-failover.ts'
-import { listAnswers, type View } from '../view/view.ts'
+import { isFailoverPaused } from '../takeover/paused-failover.ts'
+import { listAnswers, type View } from '../takeover/view.ts'
 import {
   adviseOnFailure,
   adviseOnHadoopFence,

@@ -9,17 +9,17 @@ import { isBusy, reportOf, valueOf } from '../../facts/answers.ts'
 import { firewallOf, commandToBootstrap, commandToRestart } from '../advice/commands.ts'
 import type { NameNodeFacts } from '../../facts/facts.ts'
 import { findLeaseFault } from '../evidence/lease-faults.ts'
-import { podOf } from '../evidence/pod-names.ts'
+import { podOf } from '../../facts/pod-names.ts'
 import {
   describeLostDataNodes,
   findOverdue,
   findRiskOfTakeover,
   takeoverBy,
   type DueHandover,
-} from '../evidence/readiness.ts'
+} from '../../standing/readiness.ts'
 import { adviseTailing } from '../advice/tailing-advice.ts'
-import { estimateCatchUp, secondsText, type CatchUp } from '../view/takeover-time.ts'
-import type { View } from '../view/view.ts'
+import { estimateCatchUp, secondsText, type CatchUp } from '../takeover/takeover-time.ts'
+import type { View } from '../takeover/view.ts'
 import { usesOtherEnsemble } from './coordination.ts'
 import {
   adviseConnection,

@@ -1,7 +1,7 @@
 import type * as shared from '../../findings.ts'
 import type { About, Named } from '../../subjects.ts'
 import type { Reasoned } from '../evidence/reasons.ts'
-import type { View } from '../view/view.ts'
+import type { View } from '../takeover/view.ts'
 
 /** What a rule returns. `locate` adds the nameservice and the host to its subjects. */
 export interface Found extends Omit<shared.Found, keyof Named>, About, Reasoned {

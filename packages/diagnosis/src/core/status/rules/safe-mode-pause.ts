@@ -1,7 +1,7 @@
 import { batonCmdOnOne } from '@baton/hadoop/cluster-commands'
 import { causeOfPause, describeEndOfPause, type Pause } from '@baton/zkfc'
 import { adviseStart } from '../advice/silent-daemons.ts'
-import type { View } from '../view/view.ts'
+import type { View } from '../takeover/view.ts'
 import { adviseAfterNewerBlocks, warnOfHeldReports } from './old-image.ts'
 import type { Found } from './rule.ts'
 

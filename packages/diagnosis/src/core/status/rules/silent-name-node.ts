@@ -18,11 +18,11 @@ import { firewallOf, startCommandFor } from '../advice/commands.ts'
 import { adviseBootstrap } from './conversion.ts'
 import type { NameNodeFacts } from '../../facts/facts.ts'
 import { adviseOnProcess, adviseResume, findProcess } from '../advice/local-causes.ts'
-import { podOf } from '../evidence/pod-names.ts'
+import { podOf } from '../../facts/pod-names.ts'
 import { describePod } from '../advice/pods.ts'
 import { adviseBeforeStart, adviseInsteadOfStart } from '../advice/silent-daemons.ts'
-import { isFailoverPaused } from '../view/paused-failover.ts'
-import type { View } from '../view/view.ts'
+import { isFailoverPaused } from '../takeover/paused-failover.ts'
+import type { View } from '../takeover/view.ts'
 
 /** True if the NameNode does not answer this host, although it answers its own controller. */
 export function answersItsController(node: NameNodeFacts): boolean {

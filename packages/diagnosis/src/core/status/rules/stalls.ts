@@ -3,7 +3,7 @@ import { batonCmd } from '@baton/hadoop/cluster-commands'
 import { about } from '../../subjects.ts'
 import { reportOf } from '../../facts/answers.ts'
 import type { NameNodeFacts } from '../../facts/facts.ts'
-import type { View } from '../view/view.ts'
+import type { View } from '../takeover/view.ts'
 import { defineRules } from './rule.ts'
 
 export const ADVICE_TO_DUMP = `run ${batonCmd('status', '--thread-dump')}, which names the place where the calls wait, and halts the NameNode for a moment`

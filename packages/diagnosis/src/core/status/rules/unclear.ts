@@ -16,7 +16,7 @@ import {
 import { findBlockedUploader } from '../evidence/evidence.ts'
 import type { Answer, NameNodeFacts } from '../../facts/facts.ts'
 import type { Reasoned } from '../evidence/reasons.ts'
-import type { View } from '../view/view.ts'
+import type { View } from '../takeover/view.ts'
 import { defineRules } from './rule.ts'
 
 export const UNCLEAR_RULES = defineRules([

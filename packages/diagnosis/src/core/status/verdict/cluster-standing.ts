@@ -3,13 +3,13 @@ import { commandCompleter, OBSERVER_KEYS, promoteKeys, type Configuration } from
 import type { ClusterStanding, NameserviceStanding } from '../../standing/standing.ts'
 import { standingOfJournalNodes } from '../../standing/journal-node.ts'
 import { standingOfNameNode } from '../../standing/name-node.ts'
-import { runsInPods } from '../evidence/pod-names.ts'
+import { runsInPods } from '../../facts/pod-names.ts'
 import { standingOfServers } from '../../standing/server.ts'
 import { allServers, reportOf, stateOf } from '../../facts/answers.ts'
 import type { Observation } from '../../facts/observation.ts'
 import { withoutForeignIds } from '../rules/foreign-election.ts'
 import { describeSplit } from '../rules/one-election.ts'
-import { buildView } from '../view/view.ts'
+import { buildView } from '../takeover/view.ts'
 import { findOwnLock, judgeReadiness } from './status.ts'
 
 /** `before` is from an observation that has just ended. A txid that has grown since then proves a write. */

@@ -35,21 +35,21 @@ import { withAdverseFacts } from '../findings/adverse-facts.ts'
 import { markConsequences } from '../findings/consequences.ts'
 import { isDenied, listDenials } from '../evidence/denials.ts'
 import { collectFindings } from '../findings/findings.ts'
-import { predictHostLoss, predictWithQuorums, type HostLoss } from '../view/host-loss.ts'
+import { predictHostLoss, predictWithQuorums, type HostLoss } from '../takeover/host-loss.ts'
 import { explainHosts } from '../findings/hosts.ts'
 import {
   countMissingEdits,
   findRiskOfTakeover,
   takeoverBy,
   whyNotReady,
-} from '../evidence/readiness.ts'
+} from '../../standing/readiness.ts'
 import { withoutForeignIds } from '../rules/foreign-election.ts'
 import type { Finding } from '../rules/index.ts'
 import { putFaultsFirst } from '../findings/standing-advice.ts'
 import { describeStrayLock } from '../rules/one-election.ts'
-import { lacksServerQuorum } from '../view/takeover-quorums.ts'
+import { lacksServerQuorum } from '../takeover/takeover-quorums.ts'
 import { decideVerdict, type Verdict } from './verdict.ts'
-import { buildView, type View } from '../view/view.ts'
+import { buildView, type View } from '../takeover/view.ts'
 
 export interface NameserviceStatus {
   readonly nameservice: string

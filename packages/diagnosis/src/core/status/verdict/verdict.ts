@@ -10,9 +10,9 @@ import {
   findOverdue,
   describeDoubt,
   takeoverBy,
-} from '../evidence/readiness.ts'
+} from '../../standing/readiness.ts'
 import { ruleOf, type Finding } from '../rules/index.ts'
-import { isJournalUnsure, type View } from '../view/view.ts'
+import { isJournalUnsure, type View } from '../takeover/view.ts'
 
 /**
  * `ready`: one NameNode is active, and another can take over. `notReady`: one is active, but it

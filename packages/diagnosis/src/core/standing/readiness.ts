@@ -23,8 +23,8 @@ import {
   reportOf,
   sessionTimeoutOf,
   valueOf,
-} from '../../facts/answers.ts'
-import type { NameNodeFacts, NameserviceFacts } from '../../facts/facts.ts'
+} from '../facts/answers.ts'
+import type { NameNodeFacts, NameserviceFacts } from '../facts/facts.ts'
 
 type Cluster = Pick<NameserviceFacts, 'nameNodes' | 'election' | 'journalNodes'>
 

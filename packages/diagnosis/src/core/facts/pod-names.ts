@@ -1,5 +1,5 @@
 /** Recognizes the pods of Kubernetes by their host names. */
-import type { NameserviceFacts } from '../../facts/facts.ts'
+import type { NameserviceFacts } from './facts.ts'
 
 export interface Pod {
   readonly name: string

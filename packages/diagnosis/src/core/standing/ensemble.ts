@@ -1,6 +1,6 @@
 /** Compares the answers of the servers in `ha.zookeeper.quorum`, which must be one ensemble. */
-import { valueOf } from '../../facts/answers.ts'
-import type { CoordinationServerFacts, Gap } from '../../facts/facts.ts'
+import { valueOf } from '../facts/answers.ts'
+import type { CoordinationServerFacts, Gap } from '../facts/facts.ts'
 
 export function isStandalone({ answer }: CoordinationServerFacts): boolean {
   return valueOf(answer)?.mode === 'standalone'

@@ -21,7 +21,7 @@ import {
   isChangingServer,
   takeoverBy,
   type DueHandover,
-} from '../evidence/readiness.ts'
+} from '../../standing/readiness.ts'
 import { findHindered, type Hindrance } from './takeover-quorums.ts'
 
 /** The collected answers of a nameservice, plus derived values that several status rules need. */

@@ -7,7 +7,7 @@ import { LAG_TXNS_MAX } from '@baton/zkfc'
 import { reportOf, valueOf } from '../../facts/answers.ts'
 import { bareActivationMs, estimateLoadMs } from './edit-loading.ts'
 import type { NameNodeFacts, NameserviceFacts } from '../../facts/facts.ts'
-import { countMissingEdits } from '../evidence/readiness.ts'
+import { countMissingEdits } from '../../standing/readiness.ts'
 
 /** `syncLimit` times `tickTime` in ZooKeeper's sample file. `srvr` does not report these keys. */
 const SYNC_LIMIT_MS = 10_000

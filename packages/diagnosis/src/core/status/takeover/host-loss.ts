@@ -15,7 +15,7 @@ import { collectProofs, reportOf } from '../../facts/answers.ts'
 import { assumeLinks, findBlockedLinks } from '../evidence/blocked-links.ts'
 import type { NameNodeFacts, NameserviceFacts } from '../../facts/facts.ts'
 import { findLeaseFault } from '../evidence/lease-faults.ts'
-import { findRival, takeoverBy } from '../evidence/readiness.ts'
+import { findRival, takeoverBy } from '../../standing/readiness.ts'
 import { judgeHostLoss } from './takeover-quorums.ts'
 import { estimateTakeover, secondsText } from './takeover-time.ts'
 

@@ -9,7 +9,7 @@ import { holds, tally } from '../../spare/tally.ts'
 import { allJournalNodes, allServers, isActive } from '../../facts/answers.ts'
 import type { CoordinationServerFacts, NameNodeFacts, NameserviceFacts } from '../../facts/facts.ts'
 import { refusesNewWriter } from '../../standing/journal-node.ts'
-import { podOf } from '../evidence/pod-names.ts'
+import { podOf } from '../../facts/pod-names.ts'
 
 type IsHere = (daemon: Pick<NameNodeFacts, 'sharesHostWith'>) => boolean
 
