@@ -7,7 +7,6 @@ import { peerAddressOf } from '../core/status/evidence/server-lists.ts'
 import { allJournalNodes, allServers, stateOf, valueOf } from '../core/facts/answers.ts'
 import type { NameNodeFacts, NameserviceFacts } from '../core/facts/facts.ts'
 import type { Observation, StopFacts } from '../core/facts/observation.ts'
-import { buildView } from '../core/status/takeover/view.ts'
 import { askRollingUpgrade } from './name-nodes/ask-name-node.ts'
 import type { NameserviceWatch, StallQuery } from './nameservice-watch.ts'
 import { locate } from './hosts/shared-hosts.ts'
@@ -15,6 +14,7 @@ import type { StopTools } from './journal-nodes/journal-metrics.ts'
 import { findOtherJournals } from './journal-nodes/other-journals.ts'
 import { readJournal, type JournalSource } from './journal-nodes/read-journal.ts'
 import { findSingleNameNodes } from './name-nodes/single-name-nodes.ts'
+import { reconcile } from '../core/status/evidence/reconcile.ts'
 
 export interface ObserveOptions extends Omit<StopTools, 'web'> {
   readonly stalls?: StallQuery | undefined
@@ -65,8 +65,8 @@ async function addStopFacts(
     ...allServers(facts).map(one => [one.address, peerAddressOf(one) ?? one.address] as const),
   ]
   const { isHere } = await locate(tools, spellings.flat())
-  // The view also knows the state of a NameNode that stalls, or that these files misplace.
-  const seen = buildView(facts).nameNodes
+  // `reconcile` also knows the state of a NameNode that stalls, or that these files misplace.
+  const seen = reconcile(facts).nameNodes
   const ofWeb = await Promise.all(seen.map(node => askWebPort(tools, node)))
   const active = seen.find((node, at) => stateOf({ ...node, ...ofWeb[at] }) === 'active')
   const named = allJournalNodes(facts).map(called => ({ address: called.address, called }))

@@ -104,8 +104,8 @@ export function applyRule<Name extends string, Facts, F, S extends Severity>(
   { name: rule, severity, find }: Rule<Name, Facts, F, S>,
   facts: Facts,
 ): readonly Finding<Name, F, S>[] {
-  const grade = typeof severity === 'string' ? severity : severity(facts)
-  return find(facts).map(found => ({ rule, severity: grade, ...found }))
+  const grade = (): S => (typeof severity === 'string' ? severity : severity(facts))
+  return find(facts).map(found => ({ rule, severity: grade(), ...found }))
 }
 
 /** Puts the most severe findings first, and keeps the order within a severity. */

@@ -1,7 +1,7 @@
 /** Helpers that read what a NameNode, a controller or another server answered to a status query. */
 import { requiresOperator, showingOutput } from '@baton/zkfc'
-import type { ControllerProblem, ControllerReport, FencingProof } from '@baton/zkfc'
-import type { Answer, Evidence, NameNodeFacts } from './facts.ts'
+import type { AddressReport, ControllerProblem, ControllerReport, FencingProof } from '@baton/zkfc'
+import type { Answer, ElectionFacts, Evidence, NameNodeFacts } from './facts.ts'
 import type { CoordinationServerFacts, JournalNodeFacts, NameserviceFacts } from './facts.ts'
 
 export function reportOf(controller: NameNodeFacts['controller']): ControllerReport | undefined {
@@ -96,6 +96,22 @@ export function isStandby({ status }: Pick<NameNodeFacts, 'status'>): boolean {
   return valueOf(status)?.state === 'standby'
 }
 
+export function listActive({ nameNodes }: NameserviceFacts): readonly NameNodeFacts[] {
+  return nameNodes.filter(isActive)
+}
+
+/** Returns the NameNodes that are neither active nor observers, including those that do not answer. */
+export function listPossibleStandbys({ nameNodes }: NameserviceFacts): readonly NameNodeFacts[] {
+  return nameNodes.filter(node => !isActive(node) && valueOf(node.status)?.state !== 'observer')
+}
+
+/** Returns the state of the election. Undefined if ZooKeeper did not answer or is not used. */
+export function electionOf({
+  election,
+}: Pick<NameserviceFacts, 'election'>): ElectionFacts | undefined {
+  return election && valueOf(election)
+}
+
 /** Returns the HA state of a NameNode, from whichever port has told it. */
 export function stateOf({ status, webState }: NameNodeFacts): string | undefined {
   return valueOf(status)?.state ?? webState
@@ -188,4 +204,18 @@ export function sessionTimeoutOf(
   { sessionTimeoutMs }: Pick<NameserviceFacts, 'sessionTimeoutMs'>,
 ): number {
   return Math.max(sessionTimeoutMs, reportOf(controller)?.sessionTimeoutMs ?? 0)
+}
+
+/**
+ * Returns the addresses of the NameNode `id` as its own controller reports them. If that controller
+ * gave no report, the report of another controller is used.
+ */
+export function findAddresses(
+  nameNodes: readonly NameNodeFacts[],
+  id: string,
+): AddressReport | undefined {
+  const own = nameNodes.filter(node => node.id === id)
+  const others = nameNodes.filter(node => node.id !== id)
+  const places = [...own, ...others].flatMap(({ controller }) => reportOf(controller)?.places ?? [])
+  return places.find(({ namenodeId }) => namenodeId === id)
 }

@@ -274,6 +274,8 @@ export interface NameNodeFacts {
   /** `host:port`, like all addresses in this file. */
   readonly address: string
   readonly host: string
+  /** Where its controller reaches it, if `address` is wrong. Added by `reconcile.ts`. */
+  readonly rightAddress?: string
   /** The ids of the NameNodes that run on the same host, including this one. */
   readonly sharesHostWith?: readonly string[]
   /** The NameNode's web page, as `scheme://host:port`. */

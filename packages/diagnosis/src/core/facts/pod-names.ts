@@ -29,6 +29,6 @@ export function podOf(
 }
 
 /** True if the NameNodes run in pods. */
-export function runsInPods(view: Pick<NameserviceFacts, 'kubernetes' | 'nameNodes'>): boolean {
-  return view.nameNodes.some(({ host }) => podOf(view, host) !== undefined)
+export function runsInPods(facts: Pick<NameserviceFacts, 'kubernetes' | 'nameNodes'>): boolean {
+  return facts.nameNodes.some(({ host }) => podOf(facts, host) !== undefined)
 }

@@ -341,12 +341,12 @@ test.each([
 test.each([null, { cause: 'editLogSync', advice: '' }])(
   'a roll is advised only without a stall: %j',
   stall => {
-    const view = {
-      active: [nameNode(1, { service: { stall } })],
+    const facts = {
+      nameNodes: [nameNode(1, { service: { stall } })],
       journalNodes: [journalNode(1, { isBehind: true })],
     }
     const [{ remedy }] = JOURNAL_NODE_RULES.find(({ name }) => name === 'journalnode-behind').find(
-      view,
+      facts,
     )
     expect(remedy.includes('-rollEdits')).toBe(stall === null)
   },

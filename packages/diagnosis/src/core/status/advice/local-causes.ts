@@ -17,15 +17,15 @@ export function findProcess(
 }
 
 export function adviseOnProcess(
-  view: Setup,
+  facts: Setup,
   daemon: Daemon,
   answer: Answer<unknown>,
 ): string | undefined {
-  const process = findProcess(view, answer)
+  const process = findProcess(facts, answer)
   if (process === undefined) return undefined
   const { pid, fault, isForeign } = process
   const host = hostOf(evidenceOf(answer)?.address ?? '')
-  const restart = commandTo(view, 'restart', daemon, host)
+  const restart = commandTo(facts, 'restart', daemon, host)
   if (isForeign) {
     return `unless process ${pid} on ${host} forwards the port to the daemon, stop it or give it another port. Then ${restart}`
   }
@@ -34,7 +34,7 @@ export function adviseOnProcess(
   }
   // To end or to continue a NameNode can do harm, so `rules/silent-name-node.ts` decides that.
   if (daemon === 'namenode') return undefined
-  const unit = findLocalUnit(view, daemon, host)
+  const unit = findLocalUnit(facts, daemon, host)
   const isFailing = unit?.state === 'restarting' || unit?.state === 'failed'
   if (isLate(answer) && isFailing && unit.name !== process.unit) {
     return `the unit cannot start while another process has its port. On ${host}: ${cmd`kill -9 ${pid}`}, then ${restart}`

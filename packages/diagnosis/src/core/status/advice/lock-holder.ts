@@ -3,10 +3,9 @@
  * does not reach the holder, until a session timeout has passed.
  */
 import { ageText } from '@baton/runtime'
-import { reportOf, sessionTimeoutOf } from '../../facts/answers.ts'
+import { electionOf, reportOf, sessionTimeoutOf } from '../../facts/answers.ts'
 import { adviseStatusOn, firewallOf } from './commands.ts'
-import type { NameNodeFacts } from '../../facts/facts.ts'
-import type { View } from '../takeover/view.ts'
+import type { NameNodeFacts, NameserviceFacts } from '../../facts/facts.ts'
 
 /** A server checks for expired sessions once a tick, which is at most half a session timeout. */
 const TIMEOUTS_UNTIL_EXPIRY = 2
@@ -23,9 +22,12 @@ export interface OutlivedLock {
  * the ensemble renews all sessions, but it also ends all connections. So only the time counts for
  * which that controller has stayed connected.
  */
-export function findOutlivedLock(view: View, holder: NameNodeFacts): OutlivedLock | undefined {
-  const { electionState, nameNodes, atMs } = view
-  const lock = electionState?.lock
+export function findOutlivedLock(
+  facts: NameserviceFacts,
+  holder: NameNodeFacts,
+): OutlivedLock | undefined {
+  const { nameNodes, atMs } = facts
+  const lock = electionOf(facts)?.lock
   if (lock?.namenodeId !== holder.id || holder.controller?.answer.kind !== 'silent') return
   const watched = nameNodes.flatMap(witness => {
     const report = reportOf(witness.controller)
@@ -34,7 +36,7 @@ export function findOutlivedLock(view: View, holder: NameNodeFacts): OutlivedLoc
     if (report.session.state !== 'connected') return []
     const sinceMs = Math.max(silence.sinceMs, report.sessionSinceMs)
     const forMs = Math.min(report.atMs - sinceMs, atMs - lock.sinceMs)
-    return forMs > TIMEOUTS_UNTIL_EXPIRY * sessionTimeoutOf(witness, view)
+    return forMs > TIMEOUTS_UNTIL_EXPIRY * sessionTimeoutOf(witness, facts)
       ? [{ witness, forMs }]
       : []
   })
@@ -50,14 +52,14 @@ export function describeOutlivedLock({ id }: NameNodeFacts, { forMs }: OutlivedL
  * will give the lock up, and its host may have been lost since. Both end in a takeover.
  */
 export function adviseOnOutlivedLock(
-  view: View,
+  facts: NameserviceFacts,
   { id, host }: NameNodeFacts,
   { witness }: OutlivedLock,
 ): string {
-  const there = adviseStatusOn(view, host) ?? `check whether clients reach ${id}`
+  const there = adviseStatusOn(facts, host) ?? `check whether clients reach ${id}`
   return (
     `do not just wait: ${id} keeps its lock, and may be serving clients. First ${there}.` +
-    ` If it serves, no takeover comes, so repair the path between ${witness.host} and ${host}: check ${firewallOf(view, host)} and the routes.` +
-    ` If it hangs, or its host has only just failed, it can still lose the lock, so check again in ${ageText(view.healthTimeoutMs)}`
+    ` If it serves, no takeover comes, so repair the path between ${witness.host} and ${host}: check ${firewallOf(facts, host)} and the routes.` +
+    ` If it hangs, or its host has only just failed, it can still lose the lock, so check again in ${ageText(facts.healthTimeoutMs)}`
   )
 }

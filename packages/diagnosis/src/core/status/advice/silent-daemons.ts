@@ -17,14 +17,14 @@ export function verbFor(answer: Answer<unknown>): 'start' | 'restart' {
 
 /** Returns the advice that brings a silent daemon back. */
 export function adviseStart(
-  view: Setup,
+  facts: Setup,
   daemon: Daemon,
   host: string,
   answer: Answer<unknown>,
 ): string {
-  const instead = adviseInsteadOfStart(view, daemon, host, answer)
+  const instead = adviseInsteadOfStart(facts, daemon, host, answer)
   return (
-    instead ?? adviseBeforeStart(view, [answer]) + commandOn(view, verbFor(answer), daemon, host)
+    instead ?? adviseBeforeStart(facts, [answer]) + commandOn(facts, verbFor(answer), daemon, host)
   )
 }
 
@@ -32,13 +32,13 @@ export function adviseStart(
  * Returns the words that must precede the advice to start or restart silent daemons. They name the
  * command that tells the causes apart. The text is empty if the evidence is enough.
  */
-export function adviseBeforeStart(view: Setup, answers: readonly Answer<unknown>[]): string {
+export function adviseBeforeStart(facts: Setup, answers: readonly Answer<unknown>[]): string {
   const doubts = answers.flatMap(answer => {
     const evidence = evidenceOf(answer)
     const isPlain = isDown(answer) || (!isRefused(answer) && evidence?.isLocal)
     return evidence === undefined || isPlain ? [] : { ...evidence, isRefused: isRefused(answer) }
   })
-  if (doubts.length === 0 || view.isHostChecked) return ''
+  if (doubts.length === 0 || facts.isHostChecked) return ''
   const list = (words: readonly unknown[]): string => [...new Set(words)].join(' or ')
   const hosts = list(doubts.map(({ address }) => hostOf(address)))
   if (doubts.every(one => one.isRefused)) {
@@ -56,7 +56,7 @@ export function adviseBeforeStart(view: Setup, answers: readonly Answer<unknown>
 
 /** Returns the advice for a silent daemon if starting it would not help, or else undefined. */
 export function adviseInsteadOfStart(
-  view: Setup,
+  facts: Setup,
   daemon: Daemon,
   host: string,
   answer: Answer<unknown>,
@@ -64,12 +64,12 @@ export function adviseInsteadOfStart(
   if (answer.kind === 'silent' && answer.sameAs !== undefined) {
     return `${host} leads to the same JournalNode as ${answer.sameAs}, so correct that name in dfs.namenode.shared.edits.dir, or in /etc/hosts or the DNS`
   }
-  const pod = podOf(view, host)
+  const pod = podOf(facts, host)
   if (pod !== undefined) return adviseOnSilentPod(pod, daemon, answer)
   return (
-    adviseOnProcess(view, daemon, answer) ??
-    adviseOnConnection(view, daemon, answer) ??
-    adviseOnUnit(view, daemon, host, answer)
+    adviseOnProcess(facts, daemon, answer) ??
+    adviseOnConnection(facts, daemon, answer) ??
+    adviseOnUnit(facts, daemon, host, answer)
   )
 }
 
@@ -108,7 +108,7 @@ function adviseOnClosedConnection(address: string): string {
 }
 
 function adviseOnConnection(
-  view: Setup,
+  facts: Setup,
   daemon: Daemon,
   answer: Answer<unknown>,
 ): string | undefined {
@@ -127,17 +127,17 @@ function adviseOnConnection(
   }
   if (daemon === 'server' && answer.isClosed) return adviseOnClosedConnection(address)
   if (answer.cause !== 'other') return undefined
-  return `if this lasts, run ${cmd`sudo ss -ltnp`} on ${host}, which shows the program at port ${port}. If it is another program, correct the address. Otherwise ${commandForLog(view, daemon, [host])}`
+  return `if this lasts, run ${cmd`sudo ss -ltnp`} on ${host}, which shows the program at port ${port}. If it is another program, correct the address. Otherwise ${commandForLog(facts, daemon, [host])}`
 }
 
 /** Advises on a daemon of this host if systemd is starting it, or has seen it fail. */
 function adviseOnUnit(
-  view: Setup,
+  facts: Setup,
   daemon: Daemon,
   host: string,
   answer: Answer<unknown>,
 ): string | undefined {
-  const unit = view.setup?.units[daemon]
+  const unit = facts.setup?.units[daemon]
   if (unit?.host !== host || !isRefused(answer)) return undefined
   const { name, state } = unit
   const log = cmd`sudo ${logCommand(name)}`
@@ -149,5 +149,5 @@ function adviseOnUnit(
     return `systemd is restarting ${name} on ${host} by itself. If it keeps exiting, ${correct}`
   }
   if (state !== 'failed') return undefined
-  return `if it has exited by itself, ${correct}. Then ${commandOn(view, 'start', daemon, host)}`
+  return `if it has exited by itself, ${correct}. Then ${commandOn(facts, 'start', daemon, host)}`
 }

@@ -73,3 +73,16 @@ function holdsLock(node: NameNodeFacts): boolean {
   const report = reportOf(node.controller)
   return isActive(node) && report?.role === 'active' && report.session.state === 'connected'
 }
+
+/** Returns the remedy for a component that answers but refuses a query. */
+export function adviseOnRefusal(
+  { adviceOnRights }: NameserviceFacts,
+  answer: Answer<unknown>,
+): string {
+  if (causeOf(answer) === 'withoutHa') {
+    return 'check the address in the files of this host. If it is right, that NameNode was started with files without HA, and accepts changes that the other one never sees: stop it, and back up its directories'
+  }
+  return causeOf(answer) === 'needsKerberos'
+    ? 'the cluster uses Kerberos, but the configuration of this host does not: copy the files of a NameNode'
+    : adviceOnRights
+}

@@ -130,3 +130,8 @@ export function findBlockedUploader(
       findHost(facts, address)?.isLocal,
   )
 }
+
+/** Returns the answers of all NameNodes, controllers, ZooKeeper servers and JournalNodes. */
+export function listAnswers(facts: NameserviceFacts): readonly Answer<unknown>[] {
+  return listMembers(facts).map(({ answer }) => answer)
+}

@@ -12,9 +12,9 @@ import { findHost } from '../evidence/evidence.ts'
 import { findLocalUnit } from '../advice/local-causes.ts'
 import { failuresIn } from '../rules/failed-activation.ts'
 import type { Finding } from '../rules/index.ts'
-import type { View } from '../takeover/view.ts'
+import type { NameserviceFacts } from '../../facts/facts.ts'
 
-type Read = (daemon: AskedDaemon, view: View) => readonly string[]
+type Read = (daemon: AskedDaemon, facts: NameserviceFacts) => readonly string[]
 
 /** A fact that may explain another one comes before it. */
 const READERS: readonly (readonly [AdverseFact['kind'], Read])[] = [
@@ -30,36 +30,47 @@ const READERS: readonly (readonly [AdverseFact['kind'], Read])[] = [
   ['unit', readUnit],
 ]
 
-export function withAdverseFacts(view: View, { quoted: all = [], ...finding }: Finding): Finding {
-  const daemons = listDaemons(view).filter(daemon => concerns(view, finding, daemon))
-  const facts = [
-    ...(daemons.some(({ answer }) => isUnresolved(answer)) ? [describeLookups(view)] : []),
+export function withAdverseFacts(
+  facts: NameserviceFacts,
+  { quoted: all = [], ...finding }: Finding,
+): Finding {
+  const daemons = listDaemons(facts).filter(daemon => concerns(facts, finding, daemon))
+  const adverse = [
+    ...(daemons.some(({ answer }) => isUnresolved(answer)) ? [describeLookups(facts)] : []),
     ...READERS.flatMap(([kind, read]) =>
       daemons.flatMap(one =>
-        read(one, view).map(text => ({ kind, ...named([one.subject]), text })),
+        read(one, facts).map(text => ({ kind, ...named([one.subject]), text })),
       ),
     ),
   ]
-  const quoted = all.filter(words => facts.some(({ text }) => text === words))
-  return { ...finding, ...(facts.length > 0 && { facts }), ...(quoted.length > 0 && { quoted }) }
+  const quoted = all.filter(words => adverse.some(({ text }) => text === words))
+  return {
+    ...finding,
+    ...(adverse.length > 0 && { facts: adverse }),
+    ...(quoted.length > 0 && { quoted }),
+  }
 }
 
 /** A NameNode and its controller count together. An outage and fencing involve all NameNodes. */
-function concerns(view: View, finding: Finding, { subject, address, node }: AskedDaemon): boolean {
+function concerns(
+  facts: NameserviceFacts,
+  finding: Finding,
+  { subject, address, node }: AskedDaemon,
+): boolean {
   const { subjects, severity, fencingOf } = finding
   if (isAbout(finding, 'thisHost')) return true
   if (node !== undefined && (severity === 'critical' || fencingOf !== undefined)) return true
   if (node !== undefined && isAbout(finding, 'namenode', node.id)) return true
-  const [host] = findHost(view, address)?.names ?? []
+  const [host] = findHost(facts, address)?.names ?? []
   return isAbout(finding, 'host', host) || subjects.some(one => includesDaemon(one, subject))
 }
 
 /** One fact names all failed lookups, because they usually have one cause. */
-function describeLookups(view: View): AdverseFact {
-  const failed = listDaemons(view).filter(({ answer }) => isUnresolved(answer))
+function describeLookups(facts: NameserviceFacts): AdverseFact {
+  const failed = listDaemons(facts).filter(({ answer }) => isUnresolved(answer))
   const names = new Set(failed.map(({ address }) => hostOf(address)))
   const text = `cannot resolve ${[...names].join(', ')}`
-  return locate(view, { kind: 'lookup', ...about('thisHost'), text })
+  return locate(facts, { kind: 'lookup', ...about('thisHost'), text })
 }
 
 const PROCESS_FAULTS = {
@@ -69,26 +80,32 @@ const PROCESS_FAULTS = {
   outOfFiles: 'has reached its limit of open files',
 } as const
 
-function readProcess({ address }: AskedDaemon, { portOwners }: View): readonly string[] {
+function readProcess(
+  { address }: AskedDaemon,
+  { portOwners }: NameserviceFacts,
+): readonly string[] {
   const { pid, fault } = portOwners?.[address]?.process ?? {}
   return fault === undefined ? [] : [`process ${pid} ${PROCESS_FAULTS[fault]}`]
 }
 
-function readPort({ daemon, address }: AskedDaemon, view: View): readonly string[] {
-  const owner = view.portOwners?.[address]
+function readPort({ daemon, address }: AskedDaemon, facts: NameserviceFacts): readonly string[] {
+  const owner = facts.portOwners?.[address]
   if (owner === undefined) return []
   const { user, process } = owner
   const port = `port ${portOf(address)} belongs to`
   if (process === undefined) return [`${port} a process of the user ${user}`]
-  const unit = findLocalUnit(view, daemon, hostOf(address))
+  const unit = findLocalUnit(facts, daemon, hostOf(address))
   const outside = unit && unit.name !== process.unit ? `, outside the unit ${unit.name}` : ''
   // The fact about its fault has named the daemon's own process.
   if (process.fault !== undefined && !process.isForeign && outside === '') return []
   return [`${port} process ${process.pid} (${process.program}, user ${user})${outside}`]
 }
 
-function readConnectionLimit({ daemon, answer }: AskedDaemon, view: View): readonly string[] {
-  const { connectionLimit = 0 } = view
+function readConnectionLimit(
+  { daemon, answer }: AskedDaemon,
+  facts: NameserviceFacts,
+): readonly string[] {
+  const { connectionLimit = 0 } = facts
   return daemon === 'namenode' && answer.kind === 'silent' && answer.isClosed && connectionLimit > 0
     ? [`it closes new connections, and ipc.server.max.connections is ${connectionLimit}`]
     : []
@@ -102,8 +119,11 @@ function readExit({ daemon, node }: AskedDaemon): readonly string[] {
   ]
 }
 
-function readUnit({ daemon, address, answer }: AskedDaemon, view: View): readonly string[] {
-  const unit = findLocalUnit(view, daemon, hostOf(address))
+function readUnit(
+  { daemon, address, answer }: AskedDaemon,
+  facts: NameserviceFacts,
+): readonly string[] {
+  const unit = findLocalUnit(facts, daemon, hostOf(address))
   if (unit === undefined || answer.kind !== 'silent') return []
   const { name, state, failure, restartCount = 0, staysActive } = unit
   const result = failure ? ` (${failure})` : ''
@@ -144,13 +164,13 @@ function readProblems({ daemon, node }: AskedDaemon): readonly string[] {
     .map(({ text }) => text)
 }
 
-function readFailure({ daemon, node }: AskedDaemon, view: View): readonly string[] {
-  const failure = failuresIn(view).find(one => one.node === node)?.failure
+function readFailure({ daemon, node }: AskedDaemon, facts: NameserviceFacts): readonly string[] {
+  const failure = failuresIn(facts).find(one => one.node === node)?.failure
   return daemon === 'zkfc' && failure !== undefined ? [failure.reason] : []
 }
 
-function readOutput({ daemon, node }: AskedDaemon, view: View): readonly string[] {
-  const output = failuresIn(view).find(one => one.node === node)?.failure.output
+function readOutput({ daemon, node }: AskedDaemon, facts: NameserviceFacts): readonly string[] {
+  const output = failuresIn(facts).find(one => one.node === node)?.failure.output
   if (daemon !== 'zkfc' || !output) return []
   if (output === WITHHELD_OUTPUT) return ['the output of its fencing method is in its log']
   return [`the last line of its fencing method was "${output}"`]

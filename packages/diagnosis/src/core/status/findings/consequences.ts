@@ -10,13 +10,12 @@ import { findCause, toCause } from '../../findings.ts'
 import { IDENTITY_RULE_NAMES } from '../../rule-names.ts'
 import { isLate, valueOf } from '../../facts/answers.ts'
 import { awaitsFirstEdits } from '../rules/conversion.ts'
-import type { NameNodeFacts } from '../../facts/facts.ts'
+import type { NameNodeFacts, NameserviceFacts } from '../../facts/facts.ts'
 import { takeoverBy } from '../../standing/readiness.ts'
 import { haveSameReason, type Reasoned } from '../evidence/reasons.ts'
 import { waitsForOtherProblems } from '../rules/outage.ts'
 import { ruleOf, type Finding } from '../rules/index.ts'
 import { findUnguardedManual } from '../rules/still-manual.ts'
-import type { View } from '../takeover/view.ts'
 
 /** A finding has its reason until its cause is marked. */
 type Judged = Finding & Reasoned
@@ -24,13 +23,13 @@ type Judged = Finding & Reasoned
 interface Link {
   /** The rules of the findings that may be the cause. */
   readonly causes: readonly Finding['rule'][]
-  readonly applies?: (effect: Judged, cause: Judged, view: View) => boolean
+  readonly applies?: (effect: Judged, cause: Judged, facts: NameserviceFacts) => boolean
 }
 
 /** The NameNodes and their controllers are started only when the journal exists. */
 const BLANK_JOURNAL: Link = {
   causes: ['journal-majority'],
-  applies: (_effect, _cause, view) => awaitsFirstEdits(view),
+  applies: (_effect, _cause, facts) => awaitsFirstEdits(facts),
 }
 
 const JOURNAL_SYMPTOMS: readonly Finding['rule'][] = [
@@ -108,11 +107,14 @@ const LINKS: Readonly<Partial<Record<Finding['rule'], readonly Link[]>>> = {
   'controller-problem': [{ causes: ['namenode-unknown'], applies: needsSameRestart }],
 }
 
-export function markConsequences(view: View, findings: readonly Judged[]): readonly Finding[] {
+export function markConsequences(
+  facts: NameserviceFacts,
+  findings: readonly Judged[],
+): readonly Finding[] {
   const marked = findings.map(one =>
-    withCause(withoutReason(one), findLinked(view, findings, one) ?? findTwin(findings, one)),
+    withCause(withoutReason(one), findLinked(facts, findings, one) ?? findTwin(findings, one)),
   )
-  return markOutage(view, marked).map((one, _, all) => {
+  return markOutage(facts, marked).map((one, _, all) => {
     const root = findRoot(all, one)
     return root === one ? one : { ...one, causedBy: toCause(root) }
   })
@@ -134,11 +136,11 @@ function findRoot(findings: readonly Finding[], finding: Finding): Finding {
   return cause === undefined ? finding : findRoot(findings, cause)
 }
 
-function findLinked(view: View, findings: readonly Judged[], effect: Judged) {
+function findLinked(facts: NameserviceFacts, findings: readonly Judged[], effect: Judged) {
   return [IDENTITY, SEPARATE_ENSEMBLES, ...(LINKS[effect.rule] ?? [])].flatMap(
     ({ causes, applies = () => true }) =>
       findings.filter(
-        one => causes.includes(one.rule) && isUnique(findings, one) && applies(effect, one, view),
+        one => causes.includes(one.rule) && isUnique(findings, one) && applies(effect, one, facts),
       ),
   )[0]
 }
@@ -151,9 +153,9 @@ function findTwin(findings: readonly Judged[], effect: Judged): Finding | undefi
 }
 
 /** An outage without advice of its own is a consequence, if only one problem can be its cause. */
-function markOutage(view: View, findings: readonly Finding[]): readonly Finding[] {
+function markOutage(facts: NameserviceFacts, findings: readonly Finding[]): readonly Finding[] {
   const outage = findings.find(({ rule }) => rule === 'no-active')
-  if (outage === undefined || !waitsForOtherProblems(view)) return findings
+  if (outage === undefined || !waitsForOtherProblems(facts)) return findings
   const blocking = findings.filter(
     one => one !== outage && (one.severity === 'critical' || one.severity === 'error'),
   )
@@ -169,37 +171,43 @@ function isUnique(findings: readonly Finding[], finding: Finding): boolean {
 }
 
 /** The standby's controller may be Hadoop's, so the advice to start it has to wait. */
-function isAboutUnguardedManual(_: Finding, cause: Finding, view: View): boolean {
-  const node = findUnguardedManual(view)
+function isAboutUnguardedManual(_: Finding, cause: Finding, facts: NameserviceFacts): boolean {
+  const node = findUnguardedManual(facts)
   return node !== undefined && isAbout(cause, 'namenode', node.id)
 }
 
 /** Returns the NameNode that both findings are about. */
-function findCommonNode(effect: Finding, cause: Finding, view: View): NameNodeFacts | undefined {
-  return view.nameNodes.find(({ id }) => [effect, cause].every(one => isAbout(one, 'namenode', id)))
+function findCommonNode(
+  effect: Finding,
+  cause: Finding,
+  facts: NameserviceFacts,
+): NameNodeFacts | undefined {
+  return facts.nameNodes.find(({ id }) =>
+    [effect, cause].every(one => isAbout(one, 'namenode', id)),
+  )
 }
 
-function isSlowedByHeap(effect: Finding, cause: Finding, view: View): boolean {
-  const node = findCommonNode(effect, cause, view)
+function isSlowedByHeap(effect: Finding, cause: Finding, facts: NameserviceFacts): boolean {
+  const node = findCommonNode(effect, cause, facts)
   return node !== undefined && isLate(node.status)
 }
 
-function isSameCollecting(effect: Finding, cause: Finding, view: View): boolean {
-  const stall = findCommonNode(effect, cause, view)?.service?.stall
+function isSameCollecting(effect: Finding, cause: Finding, facts: NameserviceFacts): boolean {
+  const stall = findCommonNode(effect, cause, facts)?.service?.stall
   return stall?.cause === 'fullHeap' || stall?.cause === 'garbageCollection'
 }
 
 /** A health check fails for a full disk, and on request for any safe mode. The advice covers both. */
-function isAboutSafeMode(effect: Finding, cause: Finding, view: View): boolean {
-  const node = findCommonNode(effect, cause, view)
+function isAboutSafeMode(effect: Finding, cause: Finding, facts: NameserviceFacts): boolean {
+  const node = findCommonNode(effect, cause, facts)
   if (node === undefined) return false
   const need = findSafeModeNeed(valueOf(node.safeMode) ?? '')
   return need === 'space' || isUnhealthyInSafeMode(valueOf(node.health) ?? '')
 }
 
-function cannotCatchUp(effect: Finding, cause: Finding, view: View): boolean {
-  const node = findCommonNode(effect, cause, view)
-  const obstacles = (node && takeoverBy(node, view)?.obstacles) ?? []
+function cannotCatchUp(effect: Finding, cause: Finding, facts: NameserviceFacts): boolean {
+  const node = findCommonNode(effect, cause, facts)
+  const obstacles = (node && takeoverBy(node, facts)?.obstacles) ?? []
   return obstacles.some(({ kind }) => kind === 'journalNodes' || kind === 'edits')
 }
 

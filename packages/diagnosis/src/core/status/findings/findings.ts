@@ -2,11 +2,11 @@
 import { about } from '../../subjects.ts'
 import { locate } from '../evidence/daemons.ts'
 import { applyRule, sortBySeverity, type Severity } from '../../findings.ts'
-import { evidenceOf, whyNot } from '../../facts/answers.ts'
+import { electionOf, evidenceOf, listActive, whyNot } from '../../facts/answers.ts'
 import { findSingleNameNode } from '../rules/conversion.ts'
-import { describeDenials, isDenied } from '../evidence/denials.ts'
-import { listMembers } from '../evidence/evidence.ts'
-import type { Answer } from '../../facts/facts.ts'
+import { adviseOnRefusal, describeDenials, isDenied } from '../evidence/denials.ts'
+import { listAnswers, listMembers } from '../evidence/evidence.ts'
+import type { Answer, NameserviceFacts } from '../../facts/facts.ts'
 import { runsInPods } from '../../facts/pod-names.ts'
 import { ADVICE_ON_SILENT_PODS } from '../advice/pods.ts'
 import { ruleOf, RULES, type RuleName, type Finding } from '../rules/index.ts'
@@ -14,29 +14,29 @@ import { isEverythingDown } from '../rules/outage.ts'
 import { referToOthers, type Found } from '../rules/rule.ts'
 import { explainUnresolved } from '../advice/silent-daemons.ts'
 import { findUnidentified } from './unidentified-servers.ts'
-import { listAnswers, adviseOnRefusal, type View } from '../takeover/view.ts'
+import { listCandidates } from '../takeover/candidates.ts'
 
-export function collectFindings(view: View): readonly Finding[] {
+export function collectFindings(facts: NameserviceFacts): readonly Finding[] {
   // A host that is cut off learns nothing from the silence of these servers.
-  const isInformed = !isCutOff(view) || isEverythingDown(view)
-  const unidentified = isInformed ? findUnidentified(view) : undefined
+  const isInformed = !isCutOff(facts) || isEverythingDown(facts)
+  const unidentified = isInformed ? findUnidentified(facts) : undefined
   if (unidentified !== undefined) return [unidentified]
   // If all components are down, report that as one problem, and not once for each component.
-  if (isEverythingDown(view)) {
-    return judge(view).filter(({ rule }) => rule === 'everything-down' || rule === 'slow-lookups')
+  if (isEverythingDown(facts)) {
+    return judge(facts).filter(({ rule }) => rule === 'everything-down' || rule === 'slow-lookups')
   }
-  if (isCutOff(view)) {
-    if (view.slowLookups?.some(({ hasFailed }) => hasFailed) === true) {
+  if (isCutOff(facts)) {
+    if (facts.slowLookups?.some(({ hasFailed }) => hasFailed) === true) {
       const remedy = 'correct the problem below, and check the network of this host'
-      const lookups = judge(view).filter(({ rule }) => rule === 'slow-lookups')
+      const lookups = judge(facts).filter(({ rule }) => rule === 'slow-lookups')
       const why = 'no component of the cluster could be asked'
-      return [locate(view, { ...CUT_OFF, why, remedy }), ...lookups]
+      return [locate(facts, { ...CUT_OFF, why, remedy }), ...lookups]
     }
-    return [locate(view, explainSilence(view))]
+    return [locate(facts, explainSilence(facts))]
   }
-  const single = findSingleNameNode(view)
+  const single = findSingleNameNode(facts)
   if (single !== undefined) return [single]
-  return findHiddenActive(view) ?? findAllRefusing(view) ?? judge(view)
+  return findHiddenActive(facts) ?? findAllRefusing(facts) ?? judge(facts)
 }
 
 /** True if a finding shows that no standby can take over, or leaves that in doubt. */
@@ -46,13 +46,13 @@ export function preventsFailover(finding: Finding): boolean {
   return preventsFailoverIf?.(finding) ?? !(affectsOnlyClients || isSolvedByFailover)
 }
 
-function judge(view: View): readonly Finding[] {
-  const isOwnElection = view.electionState?.foreign === undefined
+function judge(facts: NameserviceFacts): readonly Finding[] {
+  const isOwnElection = electionOf(facts)?.foreign === undefined
   const rules = RULES.filter(({ needsOwnElection }) => isOwnElection || !needsOwnElection)
   const found = rules
-    .flatMap(rule => applyRule<RuleName, View, Found, Severity>(rule, view))
-    .map(one => locate(view, one))
-  const isBlocked = view.candidates.length > 0 && found.some(preventsFailover)
+    .flatMap(rule => applyRule<RuleName, NameserviceFacts, Found, Severity>(rule, facts))
+    .map(one => locate(facts, one))
+  const isBlocked = found.some(preventsFailover) && listCandidates(facts).length > 0
   const advice = referToOthers(', so that a standby can take over')
   const advised = found.map(one =>
     isBlocked && ruleOf(one).isSolvedByFailover ? { ...one, ...advice } : one,
@@ -74,15 +74,15 @@ export const CUT_OFF: Unlocated = {
   gist: 'this host gets no answer from any component of the cluster',
 }
 
-function explainSilence(view: View): Unlocated {
-  if (runsInPods(view)) return { ...CUT_OFF, remedy: ADVICE_ON_SILENT_PODS }
+function explainSilence(facts: NameserviceFacts): Unlocated {
+  if (runsInPods(facts)) return { ...CUT_OFF, remedy: ADVICE_ON_SILENT_PODS }
   const isLocal = (answer: Answer<unknown>): boolean => evidenceOf(answer)?.isLocal === true
   const onNames = explainUnresolved(
-    view,
-    listMembers(view).filter(({ answer }) => !isLocal(answer)),
+    facts,
+    listMembers(facts).filter(({ answer }) => !isLocal(answer)),
   )
   if (onNames !== undefined) return { ...CUT_OFF, ...onNames }
-  if (!view.nameNodes.some(({ status }) => isLocal(status))) return CUT_OFF
+  if (!facts.nameNodes.some(({ status }) => isLocal(status))) return CUT_OFF
   return {
     ...CUT_OFF,
     remedy: `check the network of this host, and run this on another one. ${START_ALL}`,
@@ -93,18 +93,19 @@ function explainSilence(view: View): Unlocated {
  * True if no component answers. It is then more likely that this host has lost its network than
  * that the whole cluster is down.
  */
-function isCutOff(view: View): boolean {
-  return listAnswers(view).every(({ kind }) => kind === 'silent')
+function isCutOff(facts: NameserviceFacts): boolean {
+  return listAnswers(facts).every(({ kind }) => kind === 'silent')
 }
 
 /** Returns a single finding if a NameNode that denies the caller may be the active one. */
-function findHiddenActive(view: View): readonly Finding[] | undefined {
-  const { active, nameNodes, caller, adviceOnRights: remedy } = view
-  if (active.length > 0 || !nameNodes.some(({ status }) => isDenied(view, status))) return
-  const why = describeDenials(view)
+function findHiddenActive(facts: NameserviceFacts): readonly Finding[] | undefined {
+  const { nameNodes, caller, adviceOnRights: remedy } = facts
+  if (listActive(facts).length > 0 || !nameNodes.some(({ status }) => isDenied(facts, status)))
+    return
+  const why = describeDenials(facts)
   const gist = `this user ${caller?.lacksTicket ? 'has no ticket' : 'may not ask the NameNodes'}`
   return [
-    locate(view, {
+    locate(facts, {
       rule: 'not-let-in',
       severity: 'unclear',
       ...about('caller'),
@@ -119,15 +120,15 @@ function findHiddenActive(view: View): readonly Finding[] | undefined {
  * Returns a single finding if all NameNodes refuse to report their state, for example because they
  * reject the ticket. No other rule can give a reliable result then.
  */
-function findAllRefusing(view: View): readonly Finding[] | undefined {
-  const { nameNodes } = view
+function findAllRefusing(facts: NameserviceFacts): readonly Finding[] | undefined {
+  const { nameNodes } = facts
   const [first] = nameNodes
   if (first === undefined || nameNodes.some(({ status }) => status.kind !== 'withheld')) return
   const why = `they refuse to report their state: ${whyNot(first.status)}`
-  const remedy = adviseOnRefusal(view, first.status)
+  const remedy = adviseOnRefusal(facts, first.status)
   const gist = 'no NameNode reports its state'
   return [
-    locate(view, {
+    locate(facts, {
       rule: 'not-let-in',
       severity: 'unclear',
       ...about('namenode'),

@@ -8,7 +8,7 @@ import { about, isAbout } from '../../subjects.ts'
 import { causeOf, hostOf, isLate, isRefused } from '../../facts/answers.ts'
 import { withCause } from './consequences.ts'
 import { listDaemons, locate, type AskedDaemon } from '../evidence/daemons.ts'
-import type { Daemon, HostFacts, NameNodeFacts } from '../../facts/facts.ts'
+import type { Daemon, HostFacts, NameNodeFacts, NameserviceFacts } from '../../facts/facts.ts'
 import { collectFindings, CUT_OFF } from './findings.ts'
 import { findProcess } from '../advice/local-causes.ts'
 import { findOutlivedLock } from '../advice/lock-holder.ts'
@@ -18,7 +18,6 @@ import type { Reasoned } from '../evidence/reasons.ts'
 import { adviseWhileHostIsLost, findWaitForTakeover } from '../rules/outage.ts'
 import { ruleOf, type Finding } from '../rules/index.ts'
 import { adviseBeforeStart, explainUnresolved } from '../advice/silent-daemons.ts'
-import type { View } from '../takeover/view.ts'
 
 /** The rules that advise starting one silent component, in the order in which daemons start. */
 const RESTART_RULES: readonly Finding['rule'][] = [
@@ -30,47 +29,50 @@ const RESTART_RULES: readonly Finding['rule'][] = [
 ]
 
 /** Keeps every finding and its severity, so that the verdict stays true. */
-export function explainHosts(view: View, findings: readonly Finding[]): readonly Finding[] {
-  const { hosts = [] } = view
+export function explainHosts(
+  facts: NameserviceFacts,
+  findings: readonly Finding[],
+): readonly Finding[] {
+  const { hosts = [] } = facts
   if (findings[0]?.rule === CUT_OFF.rule) return findings
   const others = hosts.filter(({ isLocal }) => !isLocal)
-  const isSilent = (host: HostFacts): boolean => listComponents(view, host).every(isUnreached)
-  if (others.length > 0 && others.every(isSilent)) return explainCutOff(view, others, findings)
+  const isSilent = (host: HostFacts): boolean => listComponents(facts, host).every(isUnreached)
+  if (others.length > 0 && others.every(isSilent)) return explainCutOff(facts, others, findings)
   return hosts.reduce((all, host) => {
     const explain = isSilent(host) ? explainSilentHost : explainStoppedHost
-    return explainLivingHost(view, host, all) ?? explain(view, host, all)
+    return explainLivingHost(facts, host, all) ?? explain(facts, host, all)
   }, findings)
 }
 
 function explainCutOff(
-  view: View,
+  facts: NameserviceFacts,
   silent: readonly HostFacts[],
   findings: readonly Finding[],
 ): readonly Finding[] {
   const [worst] = findings
   if (worst === undefined) return findings
-  const local = (view.hosts ?? [])
+  const local = (facts.hosts ?? [])
     .filter(({ isLocal }) => isLocal)
-    .flatMap(host => listComponents(view, host))
+    .flatMap(host => listComponents(facts, host))
   const names = silent.map(host => host.names[0]).join(', ')
   const cutOff: Finding = {
     rule: 'host-cut-off',
     severity: worst.severity,
-    ...locate(view, about('thisHost')),
+    ...locate(facts, about('thisHost')),
     why: `it is probably cut off from the network${silent.length === 1 ? ', or the other host is down' : ''}: nothing answers on ${names}`,
-    remedy: runsInPods(view)
+    remedy: runsInPods(facts)
       ? ADVICE_ON_SILENT_PODS
       : `run ${batonCmd('status')} on another host, and check the network of this one. If you cannot log in to ${names} from elsewhere either, check the power and the network there`,
     never:
       'kill or restart anything on another host because of this report: it may be serving clients',
     ...explainUnresolved(
-      view,
-      silent.flatMap(host => listComponents(view, host)),
+      facts,
+      silent.flatMap(host => listComponents(facts, host)),
     ),
   }
   const isSafe = (finding: Finding): boolean =>
     finding.rule === 'frozen' || advisesRestart(finding, local)
-  const remedy = `first run ${batonCmd('status')} ${runsInPods(view) ? 'in another pod' : 'on another host'}`
+  const remedy = `first run ${batonCmd('status')} ${runsInPods(facts) ? 'in another pod' : 'on another host'}`
   return [
     cutOff,
     ...findings.map(one => {
@@ -85,61 +87,61 @@ function explainCutOff(
 
 /** If a lock shows that the host is up, the finding about the outage has the advice for it. */
 function explainLivingHost(
-  view: View,
+  facts: NameserviceFacts,
   host: HostFacts,
   findings: readonly Finding[],
 ): readonly Finding[] | undefined {
-  const lost = view.nameNodes.filter(({ address }) => host.names.includes(hostOf(address)))
+  const lost = facts.nameNodes.filter(({ address }) => host.names.includes(hostOf(address)))
   const outage = findings.find(({ rule }) => rule === 'active-hangs' || rule === 'no-active')
-  if (outage === undefined || !lost.some(node => findOutlivedLock(view, node))) return undefined
-  const components = listComponents(view, host)
+  if (outage === undefined || !lost.some(node => findOutlivedLock(facts, node))) return undefined
+  const components = listComponents(facts, host)
   const remedy = `first repair the path to ${host.names[0]}`
   return findings.map(one =>
-    advisesRestart(one, components) || needsHostForRehearsal(view, one, lost)
+    advisesRestart(one, components) || needsHostForRehearsal(facts, one, lost)
       ? withCause({ ...one, remedy }, outage)
       : one,
   )
 }
 
 function explainSilentHost(
-  view: View,
+  facts: NameserviceFacts,
   host: HostFacts,
   findings: readonly Finding[],
 ): readonly Finding[] {
-  const components = listComponents(view, host)
+  const components = listComponents(facts, host)
   const first = findings.find(one => advisesRestart(one, components))
   // A single silent daemon says nothing about its host, because it may just hang.
   if (first === undefined || components.length < 2) return findings
   // The findings about the single daemons have the advice for a known cause.
-  if (components.some(({ answer }) => findProcess(view, answer)?.fault)) return findings
+  if (components.some(({ answer }) => findProcess(facts, answer)?.fault)) return findings
   const [name = ''] = host.names
-  const lost = view.nameNodes.filter(one => components.some(({ node }) => node === one))
-  const wait = findWaitForTakeover(view, lost, findings)
-  const { state, check: usual } = describeSilence(view, host)
-  const { why, remedy: check } = explainUnresolved(view, components) ?? {
+  const lost = facts.nameNodes.filter(one => components.some(({ node }) => node === one))
+  const wait = findWaitForTakeover(facts, lost, findings)
+  const { state, check: usual } = describeSilence(facts, host)
+  const { why, remedy: check } = explainUnresolved(facts, components) ?? {
     why: `none of its ${components.length} daemons answers (${listNames(components)}): ${state}`,
     remedy: usual,
   }
   const silent: Finding = {
     rule: 'host-silent',
     severity: first.severity,
-    ...locate(view, about('host', name)),
+    ...locate(facts, about('host', name)),
     why,
-    remedy: wait === undefined ? check : `${adviseWhileHostIsLost(view, wait)}. Then ${check}`,
+    remedy: wait === undefined ? check : `${adviseWhileHostIsLost(facts, wait)}. Then ${check}`,
   }
   const remedy = `first bring ${name} back`
   return findings.flatMap(one => {
     if (one === wait) return [withCause(one, silent)]
-    if (!advisesRestart(one, components) && !needsHostForRehearsal(view, one, lost)) return [one]
+    if (!advisesRestart(one, components) && !needsHostForRehearsal(facts, one, lost)) return [one]
     return [...(one === first ? [silent] : []), withCause({ ...one, remedy }, silent)]
   })
 }
 
 function describeSilence(
-  view: View,
+  facts: NameserviceFacts,
   { names: [name = ''], isLocal }: HostFacts,
 ): Readonly<Record<'state' | 'check', string>> {
-  const pod = podOf(view, name)
+  const pod = podOf(facts, name)
   if (isLocal && pod)
     return { state: 'this pod runs, but its daemons are silent', check: adviseOnUnreachedPod(pod) }
   if (isLocal) {
@@ -157,7 +159,7 @@ function describeSilence(
 
 /** True if a rehearsal of fencing cannot succeed, because it goes to or from a lost NameNode. */
 function needsHostForRehearsal(
-  { nameNodes }: View,
+  { nameNodes }: NameserviceFacts,
   finding: Finding & Reasoned,
   lost: readonly NameNodeFacts[],
 ): boolean {
@@ -170,11 +172,11 @@ function needsHostForRehearsal(
 
 /** Joins the advice for a host that is up but refuses all connections, as after a reboot. */
 function explainStoppedHost(
-  view: View,
+  facts: NameserviceFacts,
   host: HostFacts,
   findings: readonly Finding[],
 ): readonly Finding[] {
-  const components = listComponents(view, host)
+  const components = listComponents(facts, host)
   const stopped = findings.filter(one => advisesRestart(one, components))
   const [first, second] = stopped
   const isStopped =
@@ -182,22 +184,22 @@ function explainStoppedHost(
   if (first === undefined || second === undefined || !isStopped) return findings
   const [name = ''] = host.names
   // One look at the host tells the causes apart for all its daemons.
-  const doubt = podOf(view, name)
+  const doubt = podOf(facts, name)
     ? ''
     : adviseBeforeStart(
-        view,
+        facts,
         components.map(({ answer }) => answer),
       )
-  const checked = { ...view, isHostChecked: true }
+  const checked = { ...facts, isHostChecked: true }
   const starts = collectFindings(checked).filter(one => advisesRestart(one, components))
   const steps = RESTART_RULES.flatMap(rule => starts.filter(one => one.rule === rule))
   const refusal = `none of its ${components.length} daemons accepts connections (${listNames(components)})`
   const cause: Finding = {
     rule: 'host-stopped',
     severity: first.severity,
-    ...locate(view, about('host', name)),
+    ...locate(facts, about('host', name)),
     // A Service without a pod refuses too.
-    why: podOf(view, name)
+    why: podOf(facts, name)
       ? `that pod may be starting or missing, because ${refusal}`
       : `that host is up, but ${refusal}`,
     remedy: doubt + [...new Set(steps.map(({ remedy }) => remedy))].join('. Then '),
@@ -229,9 +231,9 @@ function isUnreached({ answer }: AskedDaemon): boolean {
 }
 
 /** Lists the daemons of a host, with its JournalNodes last. */
-function listComponents(view: View, { names }: HostFacts): readonly AskedDaemon[] {
+function listComponents(facts: NameserviceFacts, { names }: HostFacts): readonly AskedDaemon[] {
   const isLast = ({ daemon }: AskedDaemon): number => Number(daemon === 'journalnode')
-  return listDaemons(view)
+  return listDaemons(facts)
     .filter(({ subject }) => names.includes(subject.host ?? ''))
     .toSorted((one, other) => isLast(one) - isLast(other))
 }

@@ -1,24 +1,26 @@
 import { batonCmd } from '@baton/hadoop/cluster-commands'
 import { cmd } from '@baton/runtime'
 import { about } from '../../subjects.ts'
-import { reportOf } from '../../facts/answers.ts'
+import { electionOf, reportOf } from '../../facts/answers.ts'
 import { locate } from '../evidence/daemons.ts'
 import type { FindingOf } from '../rules/rule.ts'
-import type { View } from '../takeover/view.ts'
+import type { NameserviceFacts } from '../../facts/facts.ts'
 
 /**
  * Returns the only finding about a nameservice whose servers are all silent, and may be Routers. The
  * other rules would advise formatting its znode, or starting NameNodes on the Routers' hosts.
  */
-export function findUnidentified(view: View): FindingOf<'unidentified-servers'> | undefined {
-  const { nameservice, nameNodes, mayBeRouters } = view
+export function findUnidentified(
+  facts: NameserviceFacts,
+): FindingOf<'unidentified-servers'> | undefined {
+  const { nameservice, nameNodes, mayBeRouters } = facts
   const areSilent = nameNodes.every(({ status }) => status.kind === 'silent')
-  if (!mayBeRouters || !areSilent || hasHadControllers(view)) return undefined
+  if (!mayBeRouters || !areSilent || hasHadControllers(facts)) return undefined
   const addresses = nameNodes.map(({ address }) => address).join(', ')
   return {
     rule: 'unidentified-servers',
     severity: 'critical',
-    ...locate(view, about('nameservice', nameservice)),
+    ...locate(facts, about('nameservice', nameservice)),
     why: `none of its servers answers this host (${addresses}), so its clients may not reach HDFS. The files give it no journal, so these may be Routers, or belong to another cluster`,
     remedy:
       `if they are Routers, run ${cmd`hdfs --daemon status dfsrouter`} on their hosts.` +
@@ -29,9 +31,10 @@ export function findUnidentified(view: View): FindingOf<'unidentified-servers'> 
 }
 
 /** Only NameNodes have controllers. A controller on a Router's host belongs to another nameservice. */
-function hasHadControllers({ nameservice, nameNodes, electionState, lastActive }: View): boolean {
+function hasHadControllers(facts: NameserviceFacts): boolean {
+  const { nameservice, nameNodes, lastActive } = facts
   return (
-    electionState?.isFormatted === true ||
+    electionOf(facts)?.isFormatted === true ||
     lastActive !== undefined ||
     nameNodes.some(({ controller }) => reportOf(controller)?.nameserviceId === nameservice)
   )

@@ -6,6 +6,7 @@ import { findBlockedLinks } from '../evidence/blocked-links.ts'
 import { firewallOf } from '../advice/commands.ts'
 import { takeoverBy } from '../../standing/readiness.ts'
 import { defineRules } from './rule.ts'
+import { listPossibleStandbys } from '../../facts/answers.ts'
 
 export const BLOCKED_LINK_RULES = defineRules([
   {
@@ -14,13 +15,13 @@ export const BLOCKED_LINK_RULES = defineRules([
     check: 'notice',
     stopsSwitchover: false,
     logs: 'none',
-    find: view =>
-      view.others.flatMap(node => {
+    find: facts =>
+      listPossibleStandbys(facts).flatMap(node => {
         const { id, host } = node
-        const { obstacles = [] } = takeoverBy(node, view) ?? {}
+        const { obstacles = [] } = takeoverBy(node, facts) ?? {}
         // Without a majority of the JournalNodes, the rule `not-ready` names those that are missing.
         const isNamed = obstacles.some(({ kind }) => kind === 'journalNodes')
-        const names = findBlockedLinks(view, node)
+        const names = findBlockedLinks(facts, node)
           .filter(({ part }) => !(isNamed && part === 'journalnode'))
           .map(({ part, address }) => `the ${NOUNS[part]} ${address}`)
         if (names.length === 0) return []
@@ -28,7 +29,7 @@ export const BLOCKED_LINK_RULES = defineRules([
         return {
           ...about('namenode', id),
           why: `its controller does not reach ${names.join(' or ')}, which ${answer} this host. A takeover by ${id} cannot count on ${them}`,
-          remedy: `let ${host} connect to ${them}: check ${firewallOf(view, host)}, and the one at the other end. ${batonCmd('status')} on ${host} shows the error`,
+          remedy: `let ${host} connect to ${them}: check ${firewallOf(facts, host)}, and the one at the other end. ${batonCmd('status')} on ${host} shows the error`,
         }
       }),
   },

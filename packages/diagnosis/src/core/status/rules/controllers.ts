@@ -5,12 +5,17 @@ import { cmd } from '@baton/runtime'
 import { about } from '../../subjects.ts'
 import {
   describeAbsence,
+  electionOf,
   evidenceOf,
+  findAddresses,
+  isActive,
   isDown,
   isRefused,
-  portOf,
   joinIds,
+  listActive,
+  listPossibleStandbys,
   listProblems,
+  portOf,
   reportOf,
   valueOf,
   whyNot,
@@ -23,7 +28,7 @@ import {
   restartThere,
   scriptTo,
 } from '../advice/commands.ts'
-import type { Answer, NameNodeFacts } from '../../facts/facts.ts'
+import type { Answer, NameNodeFacts, NameserviceFacts } from '../../facts/facts.ts'
 import { findLeaseFault, isLeaseFault } from '../evidence/lease-faults.ts'
 import { quoteProblem } from '../evidence/reasons.ts'
 import {
@@ -32,9 +37,9 @@ import {
   adviseStart,
   verbFor,
 } from '../advice/silent-daemons.ts'
-import { findAddresses, type View } from '../takeover/view.ts'
 import { failuresIn, listUnknownTo } from './failed-activation.ts'
 import { defineRules, errorIfNoCandidate, type Found } from './rule.ts'
+import { isNewWriterRefused } from '../../spare/journal-majority.ts'
 
 export const CONTROLLER_RULES = defineRules([
   {
@@ -43,33 +48,31 @@ export const CONTROLLER_RULES = defineRules([
     severity: 'warning',
     check: 'warning',
     stopsSwitchover: false,
-    find: view =>
-      [...view.nameNodes.filter(node => !view.active.includes(node)), ...view.active].flatMap(
-        node => {
-          const unknown = listUnknownTo(view, node)
-          // Other rules report an unknown NameNode in the breadcrumb, but during an outage only once
-          // a takeover has failed.
-          const isReported =
-            unknown.some(({ id }) => id === view.electionState?.breadcrumb) &&
-            (view.active.length > 0 || failuresIn(view).length > 0)
-          if (unknown.length === 0 || isReported) return []
-          const why = `it does not know ${joinIds(unknown)}, so ${node.id} could not take over from there`
-          const remedy = `on ${node.host}: make sure that dfs.ha.namenodes.${view.nameservice} lists all NameNodes, then ${commandToRestart(view, 'zkfc', node.host)}`
-          return [{ ...about('zkfc', node.id), why, remedy }]
-        },
-      ),
+    find: facts =>
+      [...facts.nameNodes.filter(node => !isActive(node)), ...listActive(facts)].flatMap(node => {
+        const unknown = listUnknownTo(facts, node)
+        // Other rules report an unknown NameNode in the breadcrumb, but during an outage only once
+        // a takeover has failed.
+        const isReported =
+          unknown.some(({ id }) => id === electionOf(facts)?.breadcrumb) &&
+          (listActive(facts).length > 0 || failuresIn(facts).length > 0)
+        if (unknown.length === 0 || isReported) return []
+        const why = `it does not know ${joinIds(unknown)}, so ${node.id} could not take over from there`
+        const remedy = `on ${node.host}: make sure that dfs.ha.namenodes.${facts.nameservice} lists all NameNodes, then ${commandToRestart(facts, 'zkfc', node.host)}`
+        return [{ ...about('zkfc', node.id), why, remedy }]
+      }),
   },
   {
     // This rule precedes the next one, so that the operator starts the active NameNode's controller
     // first. If no controller runs, the first one to start makes its own NameNode active.
     name: 'active-without-controller',
-    severity: view => (isNoControllerRunning(view) ? 'error' : 'warning'),
+    severity: facts => (isNoControllerRunning(facts) ? 'error' : 'warning'),
     check: false,
     stopsSwitchover: 'ifError',
-    find: view =>
-      view.active.flatMap(node =>
+    find: facts =>
+      listActive(facts).flatMap(node =>
         withoutController(
-          view,
+          facts,
           node,
           `nothing monitors ${node.id}, and it loses the lock when the session expires`,
         ),
@@ -79,13 +82,15 @@ export const CONTROLLER_RULES = defineRules([
     name: 'controller-down',
     severity: errorIfNoCandidate,
     // An automatic failover needs no connection from this host to the controller.
-    failoverRisk: ({ others }) =>
-      others.some(mayHaveController) ? 'It is unknown whether a standby can take over' : undefined,
+    failoverRisk: facts =>
+      listPossibleStandbys(facts).some(mayHaveController)
+        ? 'It is unknown whether a standby can take over'
+        : undefined,
     check: false,
     stopsSwitchover: 'ifError',
-    find: view =>
-      view.others.flatMap(node =>
-        withoutController(view, node, `nothing would make ${node.id} active in a failover`),
+    find: facts =>
+      listPossibleStandbys(facts).flatMap(node =>
+        withoutController(facts, node, `nothing would make ${node.id} active in a failover`),
       ),
   },
   {
@@ -93,8 +98,8 @@ export const CONTROLLER_RULES = defineRules([
     severity: 'warning',
     check: 'notice',
     stopsSwitchover: false,
-    find: view =>
-      view.nameNodes.flatMap(({ id, host, controller }) =>
+    find: facts =>
+      facts.nameNodes.flatMap(({ id, host, controller }) =>
         listProblems(controller)
           .filter(
             ({ kind }) => !isWebRefusal(kind) && !isLeaseFault(kind) && kind !== 'ticketsOverdue',
@@ -104,7 +109,7 @@ export const CONTROLLER_RULES = defineRules([
             ...quoteProblem({ kind, text }),
             remedy:
               kind === 'needsRestart'
-                ? adviseOnChangedKeys(view, host, controller)
+                ? adviseOnChangedKeys(facts, host, controller)
                 : kind === 'notificationLost'
                   ? `the controller's log on ${host} says why. Correct baton.zkfc.notify or its receiver. A restart of the controller reads that key again, and ends this warning`
                   : kind === 'noWatchdog'
@@ -119,13 +124,13 @@ export const CONTROLLER_RULES = defineRules([
     isAboutSetup: true,
     check: 'warning',
     stopsSwitchover: false,
-    find: ({ nameNodes, isNewWriterRefused }) =>
-      nameNodes.flatMap(node => {
+    find: facts =>
+      facts.nameNodes.flatMap(node => {
         const found = findLeaseFault(node)
         if (found === undefined) return []
         const { kind, ...fault } = found
         // Other rules report JournalNodes and NameNodes that are down.
-        if (kind === 'journalSilence' && isNewWriterRefused) return []
+        if (kind === 'journalSilence' && isNewWriterRefused(facts)) return []
         if (kind === 'unknownProcess' && isDown(node.status)) return []
         return [{ ...about('zkfc', node.id), ...fault }]
       }),
@@ -157,13 +162,13 @@ export const CONTROLLER_RULES = defineRules([
     check: 'notice',
     stopsSwitchover: false,
     logs: 'none',
-    find: view =>
-      view.nameNodes
+    find: facts =>
+      facts.nameNodes
         .filter(one => one.status.kind !== 'silent' && reportOf(one.controller)?.isUnsupervised)
         .map(({ id, host, status }) => ({
           ...about('namenode', id),
           why: `no systemd unit would restart ${id}, as after a start by Hadoop's scripts. It may exit or be killed in a failover, and then it stays down`,
-          remedy: `unless a cluster manager restarts it: ${valueOf(status)?.state === 'active' ? `run ${batonCmdOnOne('switchover')}, and then ` : ''}on ${host}: ${hasRival(view, 'namenode', host) ? MOVE_ONE_OF_SEVERAL : cmd`sudo baton adopt namenode`}`,
+          remedy: `unless a cluster manager restarts it: ${valueOf(status)?.state === 'active' ? `run ${batonCmdOnOne('switchover')}, and then ` : ''}on ${host}: ${hasRival(facts, 'namenode', host) ? MOVE_ONE_OF_SEVERAL : cmd`sudo baton adopt namenode`}`,
         })),
   },
   {
@@ -186,14 +191,14 @@ export const CONTROLLER_RULES = defineRules([
 
 /** If NameNodes were added or removed, the change is intended, and only a restart is missing. */
 function adviseOnChangedKeys(
-  view: View,
+  facts: NameserviceFacts,
   host: string,
   controller: NameNodeFacts['controller'],
 ): string {
-  const restart = commandToRestart(view, 'zkfc', host)
-  const knownCount = reportOf(controller)?.places.length ?? view.nameNodes.length
-  return knownCount === view.nameNodes.length
-    ? `undo the change in the configuration of ${host}. If it is intended: ${restartThere(view, 'zkfc', [host])}`
+  const restart = commandToRestart(facts, 'zkfc', host)
+  const knownCount = reportOf(controller)?.places.length ?? facts.nameNodes.length
+  return knownCount === facts.nameNodes.length
+    ? `undo the change in the configuration of ${host}. If it is intended: ${restartThere(facts, 'zkfc', [host])}`
     : `the list of NameNodes has changed. On ${host}: ${restart}`
 }
 
@@ -203,17 +208,18 @@ function mayHaveController({ controller }: NameNodeFacts): boolean {
   return evidenceOf(controller.answer)?.isLocal === false
 }
 
-function isNoControllerRunning({ nameNodes }: View): boolean {
+function isNoControllerRunning({ nameNodes }: NameserviceFacts): boolean {
   return nameNodes.every(({ controller }) => controller?.answer.kind !== 'answered')
 }
 
 function withoutController(
-  view: View,
+  facts: NameserviceFacts,
   { id, host, controller }: NameNodeFacts,
   so: string,
 ): readonly Found[] {
   if (controller === undefined || controller.answer.kind === 'answered') return []
-  const { nameNodes, electionState, nameservice } = view
+  const { nameNodes, nameservice } = facts
+  const electionState = electionOf(facts)
   const { address, answer } = controller
   const asked = `it cannot be reached at ${address} (${whyNot(answer)})`
   const lock = electionState?.lock?.namenodeId === id ? electionState.lock : undefined
@@ -228,7 +234,7 @@ function withoutController(
     const remedy =
       `compare ${key} in hdfs-site.xml of this host and of ${host}, and correct the wrong one` +
       (lock === undefined
-        ? `. If the value on this host is right: ${adviseStart(view, 'zkfc', host, answer)}`
+        ? `. If the value on this host is right: ${adviseStart(facts, 'zkfc', host, answer)}`
         : '')
     return [
       {
@@ -239,34 +245,34 @@ function withoutController(
       },
     ]
   }
-  const start = adviseStart(view, 'zkfc', host, answer)
+  const start = adviseStart(facts, 'zkfc', host, answer)
   // During a migration, the silent controller may be Hadoop's although its peer is Baton's.
-  const isPlainStart = adviseInsteadOfStart(view, 'zkfc', host, answer) === undefined
+  const isPlainStart = adviseInsteadOfStart(facts, 'zkfc', host, answer) === undefined
   const ofHadoop =
-    isPlainStart && assumesBatonUnit(view, 'zkfc', host)
-      ? ` (Hadoop's own: ${scriptTo(view, verbFor(answer), 'zkfc')})`
+    isPlainStart && assumesBatonUnit(facts, 'zkfc', host)
+      ? ` (Hadoop's own: ${scriptTo(facts, verbFor(answer), 'zkfc')})`
       : ''
   return [
     {
       ...about('zkfc', id),
       why: `${asked}${isDown(answer) ? ':' : '. Unless it runs,'} ${so}`,
-      remedy: adviseBeforeController(view, answer) + start + ofHadoop,
-      gist: summarize(view, id, answer),
+      remedy: adviseBeforeController(facts, answer) + start + ofHadoop,
+      gist: summarize(facts, id, answer),
     },
   ]
 }
 
 /** A controller exits at its start if the coordination servers turn its host away. */
-function adviseBeforeController(view: View, answer: Answer<unknown>): string {
-  const isShutOut = evidenceOf(answer)?.isLocal && view.election?.kind === 'silent'
-  const advice = isShutOut ? adviseOnClosingServers(view) : undefined
+function adviseBeforeController(facts: NameserviceFacts, answer: Answer<unknown>): string {
+  const isShutOut = evidenceOf(answer)?.isLocal && facts.election?.kind === 'silent'
+  const advice = isShutOut ? adviseOnClosingServers(facts) : undefined
   return advice === undefined
     ? ''
     : `first make the coordination servers accept this host: ${advice}. Then, `
 }
 
-function summarize(view: View, id: string, answer: Answer<unknown>): string {
-  if (!isNoControllerRunning(view)) return `the controller of ${id} ${describeAbsence(answer)}`
-  const areDown = view.nameNodes.every(({ controller: one }) => one && isDown(one.answer))
+function summarize(facts: NameserviceFacts, id: string, answer: Answer<unknown>): string {
+  if (!isNoControllerRunning(facts)) return `the controller of ${id} ${describeAbsence(answer)}`
+  const areDown = facts.nameNodes.every(({ controller: one }) => one && isDown(one.answer))
   return areDown ? 'no controller is running' : 'no controller answers'
 }

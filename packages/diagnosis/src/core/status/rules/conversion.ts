@@ -8,13 +8,20 @@
 import { cmd } from '@baton/runtime'
 import { locate } from '../evidence/daemons.ts'
 import { about } from '../../subjects.ts'
-import { causeOf, hostOf, isRefused, reportOf, valueOf } from '../../facts/answers.ts'
-import type { NameNodeFacts } from '../../facts/facts.ts'
+import {
+  causeOf,
+  electionOf,
+  hostOf,
+  isRefused,
+  listActive,
+  reportOf,
+  valueOf,
+} from '../../facts/answers.ts'
+import type { NameNodeFacts, NameserviceFacts } from '../../facts/facts.ts'
 import { runsJava, commandToBootstrap } from '../advice/commands.ts'
 import { runsInPods } from '../../facts/pod-names.ts'
 import { adviseStarts } from './members.ts'
 import type { FindingOf } from './rule.ts'
-import type { View } from '../takeover/view.ts'
 
 /** The advice for site files that define no pair of NameNodes. */
 export const ADVICE_WITHOUT_HA =
@@ -31,21 +38,21 @@ function runsWithoutHa({ status }: NameNodeFacts): boolean {
  * Returns the only finding that matters while the one running NameNode has no HA. The other rules
  * would report an outage, and advise starting daemons whose turn has not come.
  */
-export function findSingleNameNode(view: View): FindingOf<'without-ha'> | undefined {
-  const [node, second] = view.nameNodes.filter(({ status }) => status.kind !== 'silent')
+export function findSingleNameNode(facts: NameserviceFacts): FindingOf<'without-ha'> | undefined {
+  const [node, second] = facts.nameNodes.filter(({ status }) => status.kind !== 'silent')
   if (node === undefined || second !== undefined || !runsWithoutHa(node)) return undefined
   return {
     rule: 'without-ha',
     severity: 'error',
-    ...locate(view, about('namenode', node.id)),
+    ...locate(facts, about('namenode', node.id)),
     why: 'it runs as a single NameNode, because it was started with files without HA',
-    remedy: adviseOnSingleNameNode(view, node),
+    remedy: adviseOnSingleNameNode(facts, node),
     never: 'format a NameNode: that deletes the file system',
   }
 }
 
-function adviseOnSingleNameNode(view: View, { id, host }: NameNodeFacts): string {
-  const { journalNodes = [] } = view
+function adviseOnSingleNameNode(facts: NameserviceFacts, { id, host }: NameNodeFacts): string {
+  const { journalNodes = [] } = facts
   if (journalNodes.some(({ answer }) => valueOf(answer))) {
     return (
       `if you are going back to a single NameNode, finish that ("step undo" of ${cmd`baton init`}). Otherwise keep clients away from ${id},` +
@@ -57,7 +64,7 @@ function adviseOnSingleNameNode(view: View, { id, host }: NameNodeFacts): string
   )
   if (missing.length > 0) {
     const hosts = missing.map(({ address }) => hostOf(address)).join(' and ')
-    const byHand = adviseStarts(view, 'journalnode', missing, 'start the JournalNodes')
+    const byHand = adviseStarts(facts, 'journalnode', missing, 'start the JournalNodes')
     return `with ${cmd`baton init`}: "step prepare" on ${hosts}. By hand, ${byHand}`
   }
   return (
@@ -68,24 +75,25 @@ function adviseOnSingleNameNode(view: View, { id, host }: NameNodeFacts): string
 }
 
 /** True if the coordination service answers, and nothing shows that a NameNode was ever active. */
-function mayBeUnused({ active, electionState, lastActive }: View): boolean {
+function mayBeUnused(facts: NameserviceFacts): boolean {
+  const electionState = electionOf(facts)
   if (electionState === undefined || electionState.breadcrumb !== undefined) return false
-  return active.length === 0 && lastActive === undefined
+  return listActive(facts).length === 0 && facts.lastActive === undefined
 }
 
 /** True if all JournalNodes are blank, and may always have been. */
-export function awaitsFirstEdits(view: View): boolean {
-  const areBlank = view.journalNodes?.every(({ answer }) => valueOf(answer) === null) === true
-  return areBlank && mayBeUnused(view) && !runsInPods(view)
+export function awaitsFirstEdits(facts: NameserviceFacts): boolean {
+  const areBlank = facts.journalNodes?.every(({ answer }) => valueOf(answer) === null) === true
+  return areBlank && mayBeUnused(facts) && !runsInPods(facts)
 }
 
 /** Returns the advice for JournalNodes that all run, but of which too many have no data. */
-export function adviseOnBlankJournal(view: View): string {
+export function adviseOnBlankJournal(facts: NameserviceFacts): string {
   const onLoss =
     'they are running, but have no data. If they have held edits before, their disks are lost or not mounted, or' +
     ' dfs.journalnode.edits.dir or the id in dfs.namenode.shared.edits.dir names another directory: correct that, and do not format. Only if the edits are lost,' +
     ' follow "Lost journals" in deploy/runbook.md, and stop no NameNode before that'
-  if (!awaitsFirstEdits(view)) return onLoss
+  if (!awaitsFirstEdits(facts)) return onLoss
   return (
     `${onLoss}. Only for a NameNode that has never had a standby: "step convert" of ${cmd`baton init`} on its host, or by hand, stop it, back up its directories, and run` +
     ` ${SHARE_EDITS}. For a new cluster, continue with "First start" in deploy/install.md`
@@ -93,13 +101,13 @@ export function adviseOnBlankJournal(view: View): string {
 }
 
 /** Returns the next step if the journal exists, but no controller seems to have run yet. */
-export function adviseFirstStart(view: View): string | undefined {
-  const { journalNodes, nameNodes } = view
+export function adviseFirstStart(facts: NameserviceFacts): string | undefined {
+  const { journalNodes, nameNodes } = facts
   // Copying the edits of a single NameNode takes the first epoch.
   const isNew = journalNodes?.every(({ answer }) => (valueOf(answer)?.epoch ?? Infinity) <= 1)
   const noneRuns = nameNodes.every(({ controller }) => controller && isRefused(controller.answer))
-  if (!isNew || !noneRuns || !mayBeUnused(view) || runsInPods(view)) return
-  if (runsJava(view, 'journalnode')) return
+  if (!isNew || !noneRuns || !mayBeUnused(facts) || runsInPods(facts)) return
+  if (runsJava(facts, 'journalnode')) return
   return (
     'correct the problems below, first for the NameNode that has the namespace.' +
     ` With ${cmd`baton init`}, "step convert" on its host does that, or "step start" in a new cluster`
@@ -110,13 +118,13 @@ export function adviseFirstStart(view: View): string | undefined {
  * Returns the words that begin the advice to start a NameNode, if it may still lack the namespace.
  * Its controller is started last, so one that runs shows that the host was set up.
  */
-export function adviseBootstrap(view: View, node: NameNodeFacts): string {
+export function adviseBootstrap(facts: NameserviceFacts, node: NameNodeFacts): string {
   const { id, host, controller, startCommand } = node
   const isSetUp = startCommand !== undefined || (controller && !isRefused(controller.answer))
-  const wasActive = view.nameNodes.some(one => reportOf(one.controller)?.lastFailover?.from === id)
-  if (view.active.length !== 1 || isSetUp || wasActive) return ''
+  const wasActive = facts.nameNodes.some(one => reportOf(one.controller)?.lastFailover?.from === id)
+  if (listActive(facts).length !== 1 || isSetUp || wasActive) return ''
   return (
     `if ${id} has never run: "step standby" of ${cmd`baton init`} on ${host}, or by hand,` +
-    ` ${commandToBootstrap(view, host, ' -nonInteractive')} before you start it. Otherwise, `
+    ` ${commandToBootstrap(facts, host, ' -nonInteractive')} before you start it. Otherwise, `
   )
 }

@@ -3,21 +3,27 @@ import { zkfcCmd } from '@baton/hadoop/cluster-commands'
 import { cmd, durationText, majorityOf } from '@baton/runtime'
 import { about } from '../../subjects.ts'
 import {
-  isDown,
-  isRefused,
+  electionOf,
   hostOf,
+  isDown,
   isLate,
+  isRefused,
+  listActive,
   reportOf,
   valueOf,
   whyNot,
 } from '../../facts/answers.ts'
 import { hasDiskFault, isServing } from '../../standing/server.ts'
 import { commandForLog, firewallOf, restartThere, runsJava } from '../advice/commands.ts'
-import { NO_ANSWER, type CoordinationServerFacts, type NameNodeFacts } from '../../facts/facts.ts'
+import {
+  NO_ANSWER,
+  type CoordinationServerFacts,
+  type NameNodeFacts,
+  type NameserviceFacts,
+} from '../../facts/facts.ts'
 import { runsInPods } from '../../facts/pod-names.ts'
 import { adviseOnClosingServers } from '../advice/silent-daemons.ts'
 import { lacksServerQuorum } from '../takeover/takeover-quorums.ts'
-import type { View } from '../takeover/view.ts'
 import { adviseRecovery, adviseStarts } from './members.ts'
 import { defineRules, showAsUnusable, showUnlessSilent, type Found } from './rule.ts'
 
@@ -25,7 +31,7 @@ const NEVER_RESTART_ACTIVE =
   'restart the active NameNode before the service is back: no NameNode could become active again'
 
 /** Returns the NameNodes whose controllers report that they take part in the election. */
-function listParticipants({ nameNodes }: View): readonly NameNodeFacts[] {
+function listParticipants({ nameNodes }: NameserviceFacts): readonly NameNodeFacts[] {
   return nameNodes.filter(({ controller }) => {
     const report = reportOf(controller)
     const isIn = report?.role === 'active' || report?.role === 'standby'
@@ -34,7 +40,7 @@ function listParticipants({ nameNodes }: View): readonly NameNodeFacts[] {
 }
 
 /** A controller waits for the election's parent znode only if it has used it, and ZooKeeper has lost it. */
-function isParentAwaited({ nameNodes }: View): boolean {
+function isParentAwaited({ nameNodes }: NameserviceFacts): boolean {
   return nameNodes.some(({ controller }) => reportOf(controller)?.task === 'awaitParent')
 }
 
@@ -42,13 +48,13 @@ function isParentAwaited({ nameNodes }: View): boolean {
  * True if the controllers seem to use other ZooKeeper servers, or another parent znode, than the
  * configuration on this host names.
  */
-export function usesOtherEnsemble(view: View): boolean {
-  const { election, electionState: asked, coordinationServers } = view
+export function usesOtherEnsemble(facts: NameserviceFacts): boolean {
+  const { election, coordinationServers } = facts
   const isMissed =
     election?.kind === 'silent'
       ? coordinationServers.every(({ answer }) => answer.kind === 'silent' && !isLate(answer))
-      : asked?.isFormatted === false && !isParentAwaited(view)
-  return isMissed && listParticipants(view).length > 0
+      : electionOf(facts)?.isFormatted === false && !isParentAwaited(facts)
+  return isMissed && listParticipants(facts).length > 0
 }
 
 /** True if a server certainly takes no part. One that answers too late may well be working. */
@@ -58,29 +64,31 @@ function isOut(server: CoordinationServerFacts): boolean {
 }
 
 /** True if no write can be committed, and full or hung disks are among the reasons. */
-function isBlockedByDisks(view: View): boolean {
-  const voters = view.coordinationServers.filter(
+function isBlockedByDisks(facts: NameserviceFacts): boolean {
+  const voters = facts.coordinationServers.filter(
     ({ answer }) => valueOf(answer)?.mode !== 'observer',
   )
   const isUseless = (server: CoordinationServerFacts): boolean =>
     isOut(server) || server.answer.kind === 'silent'
-  return voters.some(hasDiskFault) && lacksServerQuorum(view, isUseless)
+  return voters.some(hasDiskFault) && lacksServerQuorum(facts, isUseless)
 }
 
 /** True if the election could not be read in time, though servers or controllers say that it works. */
-function isOnlySlow(view: View): boolean {
-  const { election, coordinationServers: servers } = view
-  if (election?.kind !== 'silent' || usesOtherEnsemble(view) || isBlockedByDisks(view)) return false
-  const seemsToWork = servers.some(isServing) || listParticipants(view).length > 0
-  return seemsToWork && !lacksServerQuorum(view, isOut)
+function isOnlySlow(facts: NameserviceFacts): boolean {
+  const { election, coordinationServers: servers } = facts
+  if (election?.kind !== 'silent' || usesOtherEnsemble(facts) || isBlockedByDisks(facts))
+    return false
+  const seemsToWork = servers.some(isServing) || listParticipants(facts).length > 0
+  return seemsToWork && !lacksServerQuorum(facts, isOut)
 }
 
-function lostService(view: View): Found {
-  const { active, election, coordinationServers: servers } = view
+function lostService(facts: NameserviceFacts): Found {
+  const { election, coordinationServers: servers } = facts
+  const active = listActive(facts)
   const count = `${servers.filter(isServing).length} of ${servers.length} servers are serving this host`
   // A server without a leader is a witness that the others do not reach it either.
   const isStopped =
-    lacksServerQuorum(view, isOut) &&
+    lacksServerQuorum(facts, isOut) &&
     servers.some(one => isOut(one) && (isDown(one.answer) || !isRefused(one.answer)))
   const so =
     active.length > 0
@@ -89,33 +97,33 @@ function lostService(view: View): Found {
   return {
     ...about('server'),
     why: `${election && whyNot(election)}; ${count}. ${so}`,
-    remedy: adviseOnLostService(view),
+    remedy: adviseOnLostService(facts),
     gist: `the coordination service ${isStopped ? 'is down' : 'does not answer'}`,
     ...(active.length > 0 && { never: NEVER_RESTART_ACTIVE }),
   }
 }
 
-function logsOfServers(view: View): string {
-  const hosts = view.coordinationServers.map(({ address }) => hostOf(address))
-  return commandForLog(view, 'server', hosts)
+function logsOfServers(facts: NameserviceFacts): string {
+  const hosts = facts.coordinationServers.map(({ address }) => hostOf(address))
+  return commandForLog(facts, 'server', hosts)
 }
 
-function adviseOnSlowService(view: View): string {
-  if (view.coordinationServers.some(({ diskWaitMs }) => diskWaitMs !== undefined))
+function adviseOnSlowService(facts: NameserviceFacts): string {
+  if (facts.coordinationServers.some(({ diskWaitMs }) => diskWaitMs !== undefined))
     return 'correct the slow disks of its servers, which are named below'
-  const filter = runsInPods(view) ? 'a NetworkPolicy' : 'a firewall'
-  return `check again. If nothing has changed, the logs of the servers show whether their disks are slow. Otherwise the servers or this host are overloaded, or ${filter} is in the way: ${logsOfServers(view)}`
+  const filter = runsInPods(facts) ? 'a NetworkPolicy' : 'a firewall'
+  return `check again. If nothing has changed, the logs of the servers show whether their disks are slow. Otherwise the servers or this host are overloaded, or ${filter} is in the way: ${logsOfServers(facts)}`
 }
 
-function explainOtherEnsemble(view: View): Pick<Found, 'why' | 'remedy'> {
-  const host = listParticipants(view)[0]?.host ?? ''
-  const servers = view.coordinationServers.map(({ address }) => address).join(', ')
+function explainOtherEnsemble(facts: NameserviceFacts): Pick<Found, 'why' | 'remedy'> {
+  const host = listParticipants(facts)[0]?.host ?? ''
+  const servers = facts.coordinationServers.map(({ address }) => address).join(', ')
   const named = `the configuration of this host names ${servers}`
   const differ = 'The controllers are working, so they use other settings'
   const remedy = `do not start or format anything. Correct ha.zookeeper.quorum or ha.zookeeper.parent-znode in core-site.xml of this host: the file of ${host} is correct`
-  if (view.electionState !== undefined)
+  if (electionOf(facts) !== undefined)
     return { why: `${named}, where the controllers' znode does not exist. ${differ}`, remedy }
-  const onClosing = adviseOnClosingServers(view)
+  const onClosing = adviseOnClosingServers(facts)
   if (onClosing !== undefined)
     return {
       why: `${named}, where every server closes the connections of this host`,
@@ -123,29 +131,29 @@ function explainOtherEnsemble(view: View): Pick<Found, 'why' | 'remedy'> {
     }
   return {
     why: `${named}, where no server answers. ${differ}, or only this host cannot reach these servers`,
-    remedy: `${remedy}. If the files agree, check ${firewallOf(view, host)}`,
+    remedy: `${remedy}. If the files agree, check ${firewallOf(facts, host)}`,
   }
 }
 
-function adviseOnLostService(view: View): string {
-  const { coordinationServers: servers } = view
+function adviseOnLostService(facts: NameserviceFacts): string {
+  const { coordinationServers: servers } = facts
   const copying = servers.find(({ isReceivingSnapshot }) => isReceivingSnapshot)
   if (copying !== undefined) {
-    return `wait: ${copying.address} is copying the leader's snapshot, and then counts for the majority. If that lasts, ${logsOfServers(view)}`
+    return `wait: ${copying.address} is copying the leader's snapshot, and then counts for the majority. If that lasts, ${logsOfServers(facts)}`
   }
   const missing = servers.filter(({ answer }) => answer.kind === 'silent')
-  if (missing.length > 0) return adviseStarts(view, 'server', missing, 'start the missing servers')
+  if (missing.length > 0) return adviseStarts(facts, 'server', missing, 'start the missing servers')
   const blank = servers.filter(({ isBlank }) => isBlank)
   const keptCount = servers.length - blank.length
   const neededCount = majorityOf(servers.length) - keptCount
   if (keptCount === 0 || neededCount <= 0) {
-    return `their logs say why they find no leader: ${logsOfServers(view)}`
+    return `their logs say why they find no leader: ${logsOfServers(facts)}`
   }
   const hostsOf = (list: readonly CoordinationServerFacts[]): string =>
     list.map(({ address }) => hostOf(address)).join(', ')
   const chosen = blank.slice(0, neededCount)
   const restart = restartThere(
-    view,
+    facts,
     'server',
     chosen.map(({ address }) => hostOf(address)),
   )
@@ -157,10 +165,10 @@ function adviseOnLostService(view: View): string {
 }
 
 function explainNotServing(
-  view: View,
+  facts: NameserviceFacts,
   { address, isBlank, isReceivingSnapshot }: CoordinationServerFacts,
 ): Pick<Found, 'why' | 'remedy'> {
-  const log = commandForLog(view, 'server', [hostOf(address)])
+  const log = commandForLog(facts, 'server', [hostOf(address)])
   if (isReceivingSnapshot) {
     return {
       why: "this coordination server is copying the leader's snapshot, and serves no clients until it has finished",
@@ -168,7 +176,7 @@ function explainNotServing(
     }
   }
   // Apache's servers and Baton's older ones give the same answer while they copy.
-  const orCopies = view.coordinationServers.some(isServing)
+  const orCopies = facts.coordinationServers.some(isServing)
     ? ", or still copies the leader's data"
     : ''
   return {
@@ -183,43 +191,43 @@ export const LOST_COORDINATION_RULES = defineRules([
     severity: 'error',
     check: 'notice',
     stopsSwitchover: true,
-    find: view => {
-      const { election, coordinationServers: servers } = view
-      if (election?.kind !== 'silent' || usesOtherEnsemble(view) || isOnlySlow(view)) return []
+    find: facts => {
+      const { election, coordinationServers: servers } = facts
+      if (election?.kind !== 'silent' || usesOtherEnsemble(facts) || isOnlySlow(facts)) return []
       const allAnswer = servers.every(({ answer }) => answer.kind !== 'silent')
-      return allAnswer && isBlockedByDisks(view) ? [] : [lostService(view)]
+      return allAnswer && isBlockedByDisks(facts) ? [] : [lostService(facts)]
     },
   },
   {
     name: 'coordination-disk-full',
-    severity: view => (isBlockedByDisks(view) ? 'error' : 'warning'),
+    severity: facts => (isBlockedByDisks(facts) ? 'error' : 'warning'),
     check: showAsUnusable,
     stopsSwitchover: 'ifError',
-    find: view =>
-      view.coordinationServers
+    find: facts =>
+      facts.coordinationServers
         .filter(({ isDiskFull }) => isDiskFull)
         .map(({ address }) => ({
           ...about('server', address),
           why: 'this coordination server has a full disk, so it cannot store the writes that a failover needs',
           remedy: `on ${hostOf(address)}: free some space on the disks of dataDir and dataLogDir. The server then continues by itself`,
           never: 'delete its newest snapshot or txn logs by hand',
-          ...(isBlockedByDisks(view) && { gist: `the disk of ${address} is full` }),
+          ...(isBlockedByDisks(facts) && { gist: `the disk of ${address} is full` }),
         })),
   },
   {
     name: 'coordination-disk-hangs',
-    severity: view => (isBlockedByDisks(view) ? 'error' : 'warning'),
+    severity: facts => (isBlockedByDisks(facts) ? 'error' : 'warning'),
     check: showAsUnusable,
     stopsSwitchover: 'ifError',
-    find: view =>
-      view.coordinationServers
+    find: facts =>
+      facts.coordinationServers
         .filter(({ isDiskHung }) => isDiskHung)
         .map(({ address }) => ({
           ...about('server', address),
           why: 'the disk of this coordination server does not answer, so it cannot store the writes that a failover needs',
           remedy: `on ${hostOf(address)}: check the disks or mounts of dataDir and dataLogDir. The server continues by itself when they answer`,
           never: 'stop a working coordination server meanwhile',
-          ...(isBlockedByDisks(view) && { gist: `the disk of ${address} hangs` }),
+          ...(isBlockedByDisks(facts) && { gist: `the disk of ${address} hangs` }),
         })),
   },
   {
@@ -259,10 +267,10 @@ export const LOST_COORDINATION_RULES = defineRules([
     severity: 'unclear',
     check: 'notice',
     stopsSwitchover: false,
-    find: view => {
-      if (!isOnlySlow(view)) return []
+    find: facts => {
+      if (!isOnlySlow(facts)) return []
       const why = `it seems to work, but the lock could not be read: ${NO_ANSWER.why}`
-      const remedy = adviseOnSlowService(view)
+      const remedy = adviseOnSlowService(facts)
       const gist = 'no answer from the coordination service'
       return [{ ...about('server'), why, remedy, gist }]
     },
@@ -272,17 +280,17 @@ export const LOST_COORDINATION_RULES = defineRules([
     severity: 'error',
     check: { severity: 'error', key: 'ha.zookeeper.parent-znode' },
     stopsSwitchover: true,
-    find: view => {
-      const { electionState: election, nameservice } = view
-      if (election?.isFormatted !== false || usesOtherEnsemble(view)) return []
+    find: facts => {
+      const { nameservice } = facts
+      if (electionOf(facts)?.isFormatted !== false || usesOtherEnsemble(facts)) return []
       const gist = 'the znode of the controllers is missing'
-      const elsewhere = nameFormatHosts(view)
-      if (isParentAwaited(view)) {
+      const elsewhere = nameFormatHosts(facts)
+      if (isParentAwaited(facts)) {
         const why = `it has lost the znode of the controllers of ${nameservice}. No failover is possible until it is created again`
         const remedy = `${zkfcCmd('baton', '-formatZK')}${elsewhere ?? ' on one host'}: the controllers continue by themselves`
         return [{ ...about('server'), why, remedy, gist }]
       }
-      const isBaton = view.nameNodes.some(({ controller }) => reportOf(controller))
+      const isBaton = facts.nameNodes.some(({ controller }) => reportOf(controller))
       const format = `${zkfcCmd('baton', '-formatZK')}${isBaton ? '' : ` (Hadoop's own: ${zkfcCmd('hdfs', '-formatZK')})`}`
       const why = `it has no znode for the controllers of ${nameservice}`
       const remedy =
@@ -305,32 +313,32 @@ export const COORDINATION_SERVER_RULES = defineRules([
         : 'ha.zookeeper.quorum',
     }),
     stopsSwitchover: false,
-    find: view =>
-      usesOtherEnsemble(view) ? [{ ...about('server'), ...explainOtherEnsemble(view) }] : [],
+    find: facts =>
+      usesOtherEnsemble(facts) ? [{ ...about('server'), ...explainOtherEnsemble(facts) }] : [],
   },
   {
     name: 'coordination-server-down',
     severity: 'warning',
     check: showUnlessSilent,
     stopsSwitchover: false,
-    find: view => {
-      if (view.election?.kind === 'silent' && !isOnlySlow(view)) return []
-      return view.coordinationServers.flatMap(member => {
+    find: facts => {
+      if (facts.election?.kind === 'silent' && !isOnlySlow(facts)) return []
+      return facts.coordinationServers.flatMap(member => {
         const { address, answer } = member
         if (answer.kind === 'silent') {
           const why = `this coordination server does not answer${isLate(answer) ? ' in time' : `: ${answer.why}`}`
           // A service that is only slow could lose its majority by the restart.
-          const wait = isOnlySlow(view) ? 'check again first, and only if this lasts: ' : ''
+          const wait = isOnlySlow(facts) ? 'check again first, and only if this lasts: ' : ''
           return [
             {
               ...about('server', address),
               why,
-              remedy: wait + adviseRecovery(view, 'server', member),
+              remedy: wait + adviseRecovery(facts, 'server', member),
             },
           ]
         }
         if (valueOf(answer) !== null || hasDiskFault(member)) return []
-        return [{ ...about('server', address), ...explainNotServing(view, member) }]
+        return [{ ...about('server', address), ...explainNotServing(facts, member) }]
       })
     },
   },
@@ -341,8 +349,8 @@ export const COORDINATION_SERVER_RULES = defineRules([
     severity: ({ staleQuorum }) => (staleQuorum?.removed.length ? 'warning' : 'notice'),
     check: ({ severity }) => severity === 'warning' && { severity, key: 'ha.zookeeper.quorum' },
     stopsSwitchover: false,
-    find: view => {
-      const { staleQuorum, coordinationServers } = view
+    find: facts => {
+      const { staleQuorum, coordinationServers } = facts
       const { removed = [], added = [], chroot = '', isFollowed } = staleQuorum ?? {}
       const faults = [
         ...(removed.length === 0 ? [] : [`still names ${removed.join(', ')}`]),
@@ -354,11 +362,11 @@ export const COORDINATION_SERVER_RULES = defineRules([
         : `the ensemble has ${coordinationServers.length} servers`
       const why = `${change}, and the configuration of this host ${faults.join(' and ')}`
       const members = coordinationServers.map(({ address }) => address).join(',')
-      const how = runsInPods(view)
+      const how = runsInPods(facts)
         ? `core-site.xml. The chart derives that key from server.replicas, which ${cmd`helm upgrade`} changes`
         : 'core-site.xml of all hosts, then restart the controllers one after the other'
       const meanwhile =
-        isFollowed && !runsJava(view, 'zkfc')
+        isFollowed && !runsJava(facts, 'zkfc')
           ? "This is not urgent: Baton's controllers already use the new list"
           : 'Until then, the controllers connect only to the servers that it names'
       const remedy = `set ha.zookeeper.quorum to ${members}${chroot} in ${how}. ${meanwhile}`
@@ -368,7 +376,7 @@ export const COORDINATION_SERVER_RULES = defineRules([
 ])
 
 /** Only the host of one of its NameNodes can format a nameservice. Undefined if this may be one. */
-function nameFormatHosts({ nameNodes, hosts }: View): string | undefined {
+function nameFormatHosts({ nameNodes, hosts }: NameserviceFacts): string | undefined {
   const own = nameNodes.map(({ host }) => host)
   const isOwn = hosts?.some(one => one.isLocal && one.names.some(name => own.includes(name)))
   return isOwn === false ? ` on ${[...new Set(own)].join(' or ')}` : undefined

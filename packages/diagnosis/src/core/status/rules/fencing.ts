@@ -4,20 +4,23 @@ import { fencesNothing, requiresOperator } from '@baton/zkfc'
 import { aboutFencing, about } from '../../subjects.ts'
 import {
   collectProofs,
-  isBusy,
-  reportOf,
   describeSpareMethod,
+  isBusy,
+  listActive,
+  listPossibleStandbys,
+  reportOf,
   valueOf,
   type ReportedProof,
 } from '../../facts/answers.ts'
 import { commandToRestart, runsJava } from '../advice/commands.ts'
-import type { NameNodeFacts } from '../../facts/facts.ts'
+import type { NameNodeFacts, NameserviceFacts } from '../../facts/facts.ts'
 import { CREATE_KEY_FOR_HADOOP } from '../../facts/hadoop-ssh-keys.ts'
 import { findLeaseFault } from '../evidence/lease-faults.ts'
 import { FENCES_NOTHING } from '../advice/fencing-words.ts'
 import { haveSameReason, type Reasoned } from '../evidence/reasons.ts'
-import type { View } from '../takeover/view.ts'
 import { defineRules, type Found } from './rule.ts'
+import { listCandidates } from '../takeover/candidates.ts'
+import { predictByFencing } from '../takeover/host-loss.ts'
 
 const key = 'dfs.ha.fencing.methods'
 const FENCING_FAILS = { severity: 'error', key } as const
@@ -32,27 +35,28 @@ export const FENCING_RULES = defineRules([
     name: 'fencing-would-fail',
     severity: 'error',
     // Hadoop's controller has to fence even a NameNode that has exited.
-    failoverRisk: view =>
-      runsJava(view, 'zkfc') ? undefined : 'If it hangs, no standby can take over',
+    failoverRisk: facts =>
+      runsJava(facts, 'zkfc') ? undefined : 'If it hangs, no standby can take over',
     check: FENCING_FAILS,
     stopsSwitchover: true,
-    find: view => view.active.flatMap(node => fencing(view, node).withoutSpare),
+    find: facts => listActive(facts).flatMap(node => fencing(facts, node).withoutSpare),
   },
   {
     name: 'fencing-of-standby',
     // Hadoop's controller could never take the role back.
-    severity: ({ others }) =>
-      others.some(one => one.fencing.hadoop?.keyFault?.kind === 'unusable') ? 'error' : 'warning',
-    failoverRisk: ({ candidates }) =>
-      candidates.length > 0 ? 'A later failover would fail' : undefined,
+    severity: facts =>
+      listPossibleStandbys(facts).some(one => one.fencing.hadoop?.keyFault?.kind === 'unusable')
+        ? 'error'
+        : 'warning',
+    failoverRisk: facts =>
+      listCandidates(facts).length > 0 ? 'A later failover would fail' : undefined,
     isAboutRehearsal: true,
     check: FENCING_FAILS,
     stopsSwitchover: false,
-    find: view => {
-      const { others, active } = view
-      const said = active.flatMap(node => fencing(view, node).withoutSpare)
-      return others
-        .flatMap(node => fencing(view, node).withoutSpare)
+    find: facts => {
+      const said = listActive(facts).flatMap(node => fencing(facts, node).withoutSpare)
+      return listPossibleStandbys(facts)
+        .flatMap(node => fencing(facts, node).withoutSpare)
         .filter(found => !said.some(one => haveSameReason(one, found)))
     },
   },
@@ -63,12 +67,12 @@ export const FENCING_RULES = defineRules([
     isAboutRehearsal: true,
     check: METHOD_FAILS,
     stopsSwitchover: false,
-    find: view =>
-      view.nameNodes.flatMap(node => [
-        ...fencing(view, node).withSpare,
-        ...doubtKey(view, node),
+    find: facts =>
+      facts.nameNodes.flatMap(node => [
+        ...fencing(facts, node).withSpare,
+        ...doubtKey(facts, node),
         ...missFuser(node),
-        ...findFlaws(view, node),
+        ...findFlaws(facts, node),
       ]),
   },
   {
@@ -96,7 +100,7 @@ export const FENCING_RULES = defineRules([
     check: { severity: 'warning', key },
     stopsSwitchover: 'ifError',
     logs: 'none',
-    find: view => view.active.flatMap(node => fencedByNothing(view, node)),
+    find: facts => listActive(facts).flatMap(node => fencedByNothing(facts, node)),
   },
   {
     name: 'fencing-by-people',
@@ -105,9 +109,9 @@ export const FENCING_RULES = defineRules([
     check: METHOD_FAILS,
     stopsSwitchover: false,
     logs: 'none',
-    find: view =>
-      view.active.flatMap(({ id, ...node }) => {
-        const method = listMethods(view, { id, ...node }).find(requiresOperator)
+    find: facts =>
+      listActive(facts).flatMap(({ id, ...node }) => {
+        const method = listMethods(facts, { id, ...node }).find(requiresOperator)
         if (method === undefined) return []
         const why = `${method} never fences: if ${id} does not step down by itself, a person has to end the outage`
         const remedy =
@@ -136,10 +140,11 @@ export const FENCING_RULES = defineRules([
     check: METHOD_FAILS,
     stopsSwitchover: false,
     logs: 'none',
-    find: ({ hostLoss, active, candidates }) =>
-      hostLoss?.outcome !== 'nobody'
+    find: facts => {
+      const hostLoss = predictByFencing(facts)
+      return hostLoss?.outcome !== 'nobody'
         ? []
-        : active.map(node => {
+        : listActive(facts).map(node => {
             const { id, host, controller } = node
             const why = `if ${host} loses its power or its network, ${hostLoss.text}`
             const lease = reportOf(controller)?.lease
@@ -147,7 +152,7 @@ export const FENCING_RULES = defineRules([
               const remedy = `wait: a controller that has just started takes its lease once ${id} answers`
               return { ...about('namenode', id), why, remedy }
             }
-            const isListDisputed = candidates.some(one => {
+            const isListDisputed = listCandidates(facts).some(one => {
               const other = reportOf(one.controller)?.lease
               return lease && other && other.quorum !== lease.quorum
             })
@@ -163,7 +168,8 @@ export const FENCING_RULES = defineRules([
               quoted: findLeaseFault(node)?.quoted ?? [],
               remedy: `${forLease}, or add a method that can switch the host off: deploy/fencing.md`,
             }
-          }),
+          })
+    },
   },
 ])
 
@@ -172,7 +178,7 @@ export const FENCING_RULES = defineRules([
  * take precedence over this host's configuration.
  */
 function listMethods(
-  { nameNodes }: View,
+  { nameNodes }: NameserviceFacts,
   { id, fencing: { methods } }: NameNodeFacts,
 ): readonly string[] {
   const rehearsed = collectProofs(nameNodes, id).map(({ method }) => method)
@@ -185,15 +191,15 @@ function listMethods(
  * the controllers are set up, and not on whether a failover is possible at this moment, so that a
  * pause or a lagging standby does not reverse it.
  */
-function fencedByNothing(view: View, active: NameNodeFacts): readonly Found[] {
-  const { nameNodes, others, journalNodes } = view
-  const targets = journalNodes === undefined ? [active] : [active, ...others]
-  const node = targets.find(one => listMethods(view, one).some(fencesNothing))
-  const methods = node === undefined ? [] : listMethods(view, node)
+function fencedByNothing(facts: NameserviceFacts, active: NameNodeFacts): readonly Found[] {
+  const { nameNodes, journalNodes } = facts
+  const targets = journalNodes === undefined ? [active] : [active, ...listPossibleStandbys(facts)]
+  const node = targets.find(one => listMethods(facts, one).some(fencesNothing))
+  const methods = node === undefined ? [] : listMethods(facts, node)
   const method = methods.find(fencesNothing)
   if (node === undefined || method === undefined) return []
   const manual = methods.find(requiresOperator)
-  const obstacle = manual === undefined ? whyNoLease(view) : `${manual} rules out the lease`
+  const obstacle = manual === undefined ? whyNoLease(facts) : `${manual} rules out the lease`
   const so =
     journalNodes === undefined
       ? 'Both may then write, which damages the file system'
@@ -218,9 +224,9 @@ function fencedByNothing(view: View, active: NameNodeFacts): readonly Found[] {
 }
 
 /** Says why not every failover can rely on a lease. Returns undefined if all controllers use one. */
-function whyNoLease({ active, others, journalNodes }: View): string | undefined {
-  if (journalNodes === undefined) return 'the shared edits are not on JournalNodes'
-  const nodes = [...active, ...others]
+function whyNoLease(facts: NameserviceFacts): string | undefined {
+  if (facts.journalNodes === undefined) return 'the shared edits are not on JournalNodes'
+  const nodes = [...listActive(facts), ...listPossibleStandbys(facts)]
   const reasons = nodes.flatMap(node => {
     const { id, controller } = node
     const lease = reportOf(controller)?.lease
@@ -252,21 +258,21 @@ interface FencingFaults {
  * True if a failover from `node` is safe even if all fencing methods fail. A standby gets its lease
  * only when it becomes active, so for a standby the setup of the controllers decides.
  */
-function isCoveredByLease(view: View, node: NameNodeFacts): boolean {
-  if (view.active.includes(node)) return view.hostLoss?.outcome === 'covered'
-  const needsOperator = listMethods(view, node).some(requiresOperator)
-  return view.active.length === 1 && !needsOperator && whyNoLease(view) === undefined
+function isCoveredByLease(facts: NameserviceFacts, node: NameNodeFacts): boolean {
+  if (listActive(facts).includes(node)) return predictByFencing(facts)?.outcome === 'covered'
+  const needsOperator = listMethods(facts, node).some(requiresOperator)
+  return listActive(facts).length === 1 && !needsOperator && whyNoLease(facts) === undefined
 }
 
-function fencing(view: View, node: NameNodeFacts): FencingFaults {
+function fencing(facts: NameserviceFacts, node: NameNodeFacts): FencingFaults {
   const { id, fencing: asked } = node
-  const when = view.active.includes(node) ? '' : ' while it is active and has no lease'
-  const forHadoop = adviseForHadoop(view, node)
+  const when = listActive(facts).includes(node) ? '' : ' while it is active and has no lease'
+  const forHadoop = adviseForHadoop(facts, node)
   const correct = 'correct this cause, or dfs.ha.fencing.methods (no restart is needed)'
   const remedy =
     forHadoop ?? `${correct}. Otherwise no standby takes over from ${id} if it hangs${when}`
-  const proofs = collectProofs(view.nameNodes, id)
-  const leaseSpare = isCoveredByLease(view, node)
+  const proofs = collectProofs(facts.nameNodes, id)
+  const leaseSpare = isCoveredByLease(facts, node)
     ? `A failover would still work: the lease of its own controller is enough`
     : undefined
   const rehearsed = proofs.flatMap((proof): Fault | [] => {
@@ -289,7 +295,7 @@ function fencing(view: View, node: NameNodeFacts): FencingFaults {
   }))
   const all = [...mistakes, ...tried, ...rehearsed]
   // The last real method must stay: the others are to be removed too, and a controller needs one.
-  const isLast = listMethods(view, node).filter(method => !fencesNothing(method)).length < 2
+  const isLast = listMethods(facts, node).filter(method => !fencesNothing(method)).length < 2
   return {
     withoutSpare: all.flatMap(({ why, spare, reason }) =>
       spare === undefined
@@ -314,24 +320,24 @@ function fencing(view: View, node: NameNodeFacts): FencingFaults {
 
 /** Returns the advice on a failing method, if Hadoop's controller would run that method. */
 function adviseForHadoop(
-  view: View,
+  facts: NameserviceFacts,
   { id, fencing: { hadoop } }: NameNodeFacts,
 ): string | undefined {
-  const by = view.nameNodes.find(one => (hadoop ? one.id === hadoop.by : one.id !== id))
-  if (by === undefined || !(hadoop || runsJava(view, 'zkfc', by.host))) return undefined
+  const by = facts.nameNodes.find(one => (hadoop ? one.id === hadoop.by : one.id !== id))
+  if (by === undefined || !(hadoop || runsJava(facts, 'zkfc', by.host))) return undefined
   const correct = hadoop?.keyFault
     ? `create a key with ${CREATE_KEY_FOR_HADOOP}, add FILE.pub to authorized_keys on the hosts of the other NameNodes, and name only FILE in dfs.ha.fencing.ssh.private-key-files`
     : 'correct this cause, or dfs.ha.fencing.methods'
-  const when = view.active.includes(by) ? `, so restart it once ${by.id} is a standby` : ''
-  return `on ${by.host}: ${correct}. Hadoop's controller reads changed settings only at its start${when}: ${commandToRestart(view, 'zkfc', by.host)}`
+  const when = listActive(facts).includes(by) ? `, so restart it once ${by.id} is a standby` : ''
+  return `on ${by.host}: ${correct}. Hadoop's controller reads changed settings only at its start${when}: ${commandToRestart(facts, 'zkfc', by.host)}`
 }
 
 /** Reports a key with which Hadoop's `sshfence` can log in only if sshd still accepts SHA-1. */
-function doubtKey(view: View, node: NameNodeFacts): readonly Found[] {
+function doubtKey(facts: NameserviceFacts, node: NameNodeFacts): readonly Found[] {
   const { kind, why = '', path = '' } = node.fencing.hadoop?.keyFault ?? {}
   if (kind !== 'needsSha1') return []
   const test = cmd`ssh -o PubkeyAcceptedKeyTypes=ssh-rsa -i ${shellWord(path)} ${node.host} true`
-  const remedy = `${test} shows whether that sshd accepts the key. If not, ${adviseForHadoop(view, node)}`
+  const remedy = `${test} shows whether that sshd accepts the key. If not, ${adviseForHadoop(facts, node)}`
   return [{ ...aboutFencing(node.id), why, remedy }]
 }
 
@@ -344,7 +350,7 @@ function missFuser({ fencing: { hadoop } }: NameNodeFacts): readonly Found[] {
 
 /** Reports the mistakes that a script may survive, such as a byte order mark. */
 function findFlaws(
-  { nameNodes }: View,
+  { nameNodes }: NameserviceFacts,
   { id, fencing: { tried = [] } }: NameNodeFacts,
 ): readonly Found[] {
   const rehearsals = [

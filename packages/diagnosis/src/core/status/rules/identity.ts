@@ -2,9 +2,9 @@
 import { batonCmd } from '@baton/hadoop/cluster-commands'
 import { cmd } from '@baton/runtime'
 import { about, isAbout } from '../../subjects.ts'
-import { hostOf, reportOf, valueOf } from '../../facts/answers.ts'
+import { hostOf, listActive, reportOf, valueOf } from '../../facts/answers.ts'
 import { adviseStatusOn } from '../advice/commands.ts'
-import type { NameNodeFacts } from '../../facts/facts.ts'
+import type { NameNodeFacts, NameserviceFacts } from '../../facts/facts.ts'
 import { describeNamespace, findCopiedId, findForeignNameNodes } from '../evidence/identity.ts'
 import {
   findLoopbackNames,
@@ -14,27 +14,28 @@ import {
 } from '../evidence/identity.ts'
 import { faultsOf } from '../../standing/journal-node.ts'
 import { lacksMajority } from '../../spare/majority.ts'
-import type { View } from '../takeover/view.ts'
 import { defineRules, type Found } from './rule.ts'
+import { listCandidates } from '../takeover/candidates.ts'
 
 const LOST_JOURNALS = '"Lost journals" in deploy/runbook.md'
 export const NEVER_FORMAT =
   'format a NameNode, or delete its directories: one of them holds the only copy of your file system'
 
-const riskOfFailover = ({ candidates }: View): string | undefined =>
-  candidates.length > 0 ? 'A failover could fail' : undefined
+const riskOfFailover = (facts: NameserviceFacts): string | undefined =>
+  listCandidates(facts).length > 0 ? 'A failover could fail' : undefined
 
 export const IDENTITY_RULES = defineRules([
   {
     name: 'other-namespace',
-    severity: view => (isJournalForeign(view) && view.active.length === 0 ? 'critical' : 'error'),
+    severity: facts =>
+      isJournalForeign(facts) && listActive(facts).length === 0 ? 'critical' : 'error',
     failoverRisk: riskOfFailover,
     check: 'same',
     stopsSwitchover: true,
-    find: view =>
-      isJournalForeign(view)
-        ? [foreignJournal(view)]
-        : findForeignNameNodes(view).map(foreignNameNode),
+    find: facts =>
+      isJournalForeign(facts)
+        ? [foreignJournal(facts)]
+        : findForeignNameNodes(facts).map(foreignNameNode),
   },
   {
     name: 'id-of-other-host',
@@ -42,9 +43,9 @@ export const IDENTITY_RULES = defineRules([
     severity: ({ nameNodes }) => (nameNodes.some(findWrongRole) ? 'error' : 'warning'),
     check: 'same',
     stopsSwitchover: 'ifError',
-    find: view => {
-      const copied = findCopiedId(view)
-      return view.nameNodes.flatMap((node): readonly Found[] => {
+    find: facts => {
+      const copied = findCopiedId(facts)
+      return facts.nameNodes.flatMap((node): readonly Found[] => {
         const role = findWrongRole(node)
         const gist = role && `the controller on ${node.host} acts for ${role}`
         if (copied && isAbout(copied, 'namenode', node.id))
@@ -58,18 +59,18 @@ export const IDENTITY_RULES = defineRules([
   },
   {
     name: 'loopback',
-    severity: view => (listHiddenDaemons(view).some(({ node }) => node) ? 'error' : 'warning'),
+    severity: facts => (listHiddenDaemons(facts).some(({ node }) => node) ? 'error' : 'warning'),
     failoverRisk: riskOfFailover,
     check: 'same',
     stopsSwitchover: 'ifError',
-    find: view =>
-      findLoopbackNames(view).flatMap(({ name, names, ip, remedy }) => {
-        const hidden = listHiddenDaemons(view).filter(({ address }) =>
+    find: facts =>
+      findLoopbackNames(facts).flatMap(({ name, names, ip, remedy }) => {
+        const hidden = listHiddenDaemons(facts).filter(({ address }) =>
           names.includes(hostOf(address)),
         )
         if (hidden.length === 0) return []
         const what = hidden.map(one => one.what).join(', ')
-        const first = hidden.some(({ node }) => node && view.active.includes(node))
+        const first = hidden.some(({ node }) => node && listActive(facts).includes(node))
           ? '. If a NameNode there is active, HDFS is down meanwhile'
           : ''
         return {
@@ -89,21 +90,22 @@ function findWrongRole({ id, controller }: NameNodeFacts): string | undefined {
 }
 
 /** True if the JournalNodes lack a majority because they have a namespace that no NameNode uses. */
-function isJournalForeign({ journalNodes = [], nameNodes }: View): boolean {
+function isJournalForeign({ journalNodes = [], nameNodes }: NameserviceFacts): boolean {
   const isKnown = nameNodes.some(({ namespace }) => namespace)
   return isKnown && lacksMajority(journalNodes, one => faultsOf(one).includes('otherCluster'))
 }
 
-function foreignJournal(view: View): Found {
-  const { journalNodes = [], nameNodes, active } = view
+function foreignJournal(facts: NameserviceFacts): Found {
+  const { journalNodes = [], nameNodes } = facts
   const foreign = journalNodes.filter(one => faultsOf(one).includes('otherCluster'))
   const held = foreign.flatMap(({ answer }) => valueOf(answer)?.namespaces ?? [])
   const own = nameNodes.flatMap(({ id, namespace }) =>
     namespace ? `${id} has ${describeNamespace(namespace)}` : [],
   )
-  const unknown = active.length === 0 ? nameNodes.find(({ namespace }) => !namespace) : undefined
+  const unknown =
+    listActive(facts).length === 0 ? nameNodes.find(({ namespace }) => !namespace) : undefined
   const first = unknown
-    ? `first ${adviseStatusOn(view, unknown.host) ?? `repeat this command as the user of ${unknown.id}`}. If it finds no such difference for ${unknown.id}, the JournalNodes are right: start ${unknown.id}, and check again. Otherwise `
+    ? `first ${adviseStatusOn(facts, unknown.host) ?? `repeat this command as the user of ${unknown.id}`}. If it finds no such difference for ${unknown.id}, the JournalNodes are right: start ${unknown.id}, and check again. Otherwise `
     : ''
   return {
     ...about('journalnode'),

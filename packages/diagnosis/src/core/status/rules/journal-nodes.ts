@@ -7,6 +7,7 @@ import {
   hostOf,
   isRefused,
   isUnresolved,
+  listActive,
   mayServeOthers,
   valueOf,
   whyNot,
@@ -14,11 +15,15 @@ import {
 import { adviseKill, adviseStatusOn, commandToRestart, runsJava } from '../advice/commands.ts'
 import { adviseOnBlankJournal } from './conversion.ts'
 import { describeMissingEdits } from './failed-activation.ts'
-import type { JournalFault, JournalNodeFacts, NameNodeFacts } from '../../facts/facts.ts'
+import type {
+  JournalFault,
+  JournalNodeFacts,
+  NameNodeFacts,
+  NameserviceFacts,
+} from '../../facts/facts.ts'
 import { faultsOf, isMissing, JOURNAL_FAULTS } from '../../standing/journal-node.ts'
 import { lacksMajority } from '../../spare/majority.ts'
 import { refusesEdits, refusesNewWriter } from '../../standing/journal-node.ts'
-import { isJournalUnsure, type View } from '../takeover/view.ts'
 import { adviseNewJournal, adviseRecovery, adviseStarts, COPY_JOURNAL } from './members.ts'
 import {
   defineRules,
@@ -28,6 +33,8 @@ import {
   type ChooseInCheck,
   type Found,
 } from './rule.ts'
+import { isJournalLost, isJournalUnsure, isNewWriterRefused } from '../../spare/journal-majority.ts'
+import { listCandidates } from '../takeover/candidates.ts'
 
 const NEVER_DELETE_EDITS =
   'delete files of the journal by hand: a NameNode may still need those edits'
@@ -51,7 +58,8 @@ export const LOST_JOURNAL_RULES = defineRules([
     preventsFailoverIf: ({ gist }) => gist !== undefined,
     check: showJournalFault,
     stopsSwitchover: true,
-    find: view => (view.isJournalLost && !needsOnlyNewWriter(view) ? [lostMajority(view)] : []),
+    find: facts =>
+      isJournalLost(facts) && !needsOnlyNewWriter(facts) ? [lostMajority(facts)] : [],
   },
   {
     name: 'journal-out-of-sync',
@@ -59,13 +67,13 @@ export const LOST_JOURNAL_RULES = defineRules([
     isSolvedByFailover: true,
     check: showJournalFault,
     stopsSwitchover: true,
-    find: view =>
-      listOutOfSync(view)
-        .filter(active => !writesToOwnList(view, active))
+    find: facts =>
+      listOutOfSync(facts)
+        .filter(active => !writesToOwnList(facts, active))
         .map(active => ({
           ...about('journalnode'),
-          why: `too few accept the edits of ${active.id}, so it shuts down at its next write${nameFaults(view)}`,
-          ...adviseNewWriter(view, active),
+          why: `too few accept the edits of ${active.id}, so it shuts down at its next write${nameFaults(facts)}`,
+          ...adviseNewWriter(facts, active),
         })),
   },
   {
@@ -74,12 +82,12 @@ export const LOST_JOURNAL_RULES = defineRules([
     severity: 'critical',
     check: showJournalFault,
     stopsSwitchover: true,
-    find: view =>
-      listOutOfSync(view)
-        .filter(active => writesToOwnList(view, active))
+    find: facts =>
+      listOutOfSync(facts)
+        .filter(active => writesToOwnList(facts, active))
         .map(({ id }) => ({
           ...about('journalnode'),
-          why: `${id} runs with a list of its own, and most JournalNodes lack its edits. A failover or a restart can lose them${nameFaults(view)}`,
+          why: `${id} runs with a list of its own, and most JournalNodes lack its edits. A failover or a restart can lose them${nameFaults(facts)}`,
           remedy: `keep ${id} running, and follow "A NameNode writes to too few JournalNodes" in deploy/runbook.md`,
         })),
   },
@@ -88,13 +96,13 @@ export const LOST_JOURNAL_RULES = defineRules([
     severity: 'error',
     check: showJournalFault,
     stopsSwitchover: true,
-    find: view => {
-      const { journalNodes = [], isJournalLost, isNewWriterRefused } = view
-      if (isJournalLost || !isNewWriterRefused) return []
+    find: facts => {
+      const { journalNodes = [] } = facts
+      if (isJournalLost(facts) || !isNewWriterRefused(facts)) return []
       const count = journalNodes.filter(node => !refusesNewWriter(node)).length
       const gist = `${count} of ${journalNodes.length} JournalNodes would accept a new writer`
-      const why = `${gist}, but a NameNode needs a majority to become active${nameFaults(view)}`
-      return [{ ...about('journalnode'), why, remedy: adviseOnMajority(view), gist }]
+      const why = `${gist}, but a NameNode needs a majority to become active${nameFaults(facts)}`
+      return [{ ...about('journalnode'), why, remedy: adviseOnMajority(facts), gist }]
     },
   },
 ])
@@ -105,9 +113,9 @@ export const JOURNAL_NODE_RULES = defineRules([
     severity: 'warning',
     check: showUnlessSilent,
     stopsSwitchover: false,
-    find: view => {
-      const { journalNodes = [], isJournalLost, isNewWriterRefused } = view
-      if (isJournalLost || isNewWriterRefused) return []
+    find: facts => {
+      const { journalNodes = [] } = facts
+      if (isJournalLost(facts) || isNewWriterRefused(facts)) return []
       return journalNodes.filter(isMissing).map(member => {
         const { address, answer } = member
         const isBlank = answer.kind === 'answered'
@@ -117,8 +125,8 @@ export const JOURNAL_NODE_RULES = defineRules([
             ? 'this JournalNode answers, but has no data yet, so it does not count for a majority'
             : `this JournalNode ${causeOf(answer) === 'outOfService' ? 'cannot use its journal' : 'does not answer'}: ${whyNot(answer)}`,
           remedy: isBlank
-            ? adviseOnBlankNode(view, hostOf(address))
-            : adviseRecovery(view, 'journalnode', member),
+            ? adviseOnBlankNode(facts, hostOf(address))
+            : adviseRecovery(facts, 'journalnode', member),
           ...(isUnresolved(answer) && {
             never:
               'restart a NameNode before that name resolves on its host: it would exit at its start',
@@ -132,8 +140,8 @@ export const JOURNAL_NODE_RULES = defineRules([
     severity: 'warning',
     check: showJournalFault,
     stopsSwitchover: false,
-    find: view =>
-      withFault(view, 'diskHung').map(({ address }) => ({
+    find: facts =>
+      withFault(facts, 'diskHung').map(({ address }) => ({
         ...about('journalnode', address),
         why: `this JournalNode ${JOURNAL_FAULTS.diskHung.text}, so it accepts neither edits nor a new writer`,
         remedy: `on ${hostOf(address)}: check the disk or the mount of dfs.journalnode.edits.dir. The JournalNode continues by itself when the disk answers again`,
@@ -146,8 +154,8 @@ export const JOURNAL_NODE_RULES = defineRules([
     severity: 'warning',
     check: showJournalFault,
     stopsSwitchover: false,
-    find: view =>
-      withFault(view, 'diskFull').map(({ address }) => ({
+    find: facts =>
+      withFault(facts, 'diskFull').map(({ address }) => ({
         ...about('journalnode', address),
         why: `this JournalNode ${JOURNAL_FAULTS.diskFull.text}, so it cannot begin a segment or accept a new writer`,
         remedy: adviseOnFullDisks([address]),
@@ -159,11 +167,11 @@ export const JOURNAL_NODE_RULES = defineRules([
     severity: 'warning',
     check: showJournalFault,
     stopsSwitchover: false,
-    find: view =>
-      withFault(view, 'otherCluster').map(node => ({
+    find: facts =>
+      withFault(facts, 'otherCluster').map(node => ({
         ...about('journalnode', node.address),
         why: `this JournalNode ${JOURNAL_FAULTS.otherCluster.text}, so it would refuse a NameNode that takes over`,
-        remedy: adviseOnOtherCluster(view, node),
+        remedy: adviseOnOtherCluster(facts, node),
         never: `use ${cmd`hdfs namenode -format`} or -initializeSharedEdits: they erase all JournalNodes`,
       })),
   },
@@ -172,16 +180,16 @@ export const JOURNAL_NODE_RULES = defineRules([
     severity: 'warning',
     check: showJournalFault,
     stopsSwitchover: false,
-    find: view => [
-      ...withFault(view, 'overwritten').map(({ address }) => ({
+    find: facts => [
+      ...withFault(facts, 'overwritten').map(({ address }) => ({
         ...about('journalnode', address),
         why: `this JournalNode ${JOURNAL_FAULTS.overwritten.text}, so it accepts neither edits nor a new writer`,
         remedy: `on ${hostOf(address)}: stop that program, such as the restore of a backup. The JournalNode then fetches the segment from the others. If this finding stays, follow "A JournalNode's segment was overwritten" in deploy/runbook.md`,
       })),
-      ...(view.isJournalLost ? [] : withFault(view, 'leftSegment')).map(({ address }) => ({
+      ...(isJournalLost(facts) ? [] : withFault(facts, 'leftSegment')).map(({ address }) => ({
         ...about('journalnode', address),
         why: `this JournalNode ${JOURNAL_FAULTS.leftSegment.text}. It has its edits back, but accepts no more until the next segment begins`,
-        ...adviseNewSegment(view),
+        ...adviseNewSegment(facts),
       })),
     ],
   },
@@ -207,8 +215,8 @@ export const JOURNAL_NODE_RULES = defineRules([
     check: 'warning',
     stopsSwitchover: false,
     // The segments of another cluster always conflict. Both sides report a conflict, and one suffices.
-    find: view =>
-      (withFault(view, 'otherCluster').length > 0 ? [] : (view.journalNodes ?? []))
+    find: facts =>
+      (withFault(facts, 'otherCluster').length > 0 ? [] : (facts.journalNodes ?? []))
         .flatMap(({ address, answer }) => {
           const conflict = valueOf(answer)?.conflict
           return conflict === undefined ? [] : { address, ...conflict }
@@ -226,11 +234,11 @@ export const JOURNAL_NODE_RULES = defineRules([
     severity: 'warning',
     check: showJournalFault,
     stopsSwitchover: false,
-    find: view =>
-      (view.isJournalLost ? [] : withFault(view, 'restarted')).map(({ address }) => ({
+    find: facts =>
+      (isJournalLost(facts) ? [] : withFault(facts, 'restarted')).map(({ address }) => ({
         ...about('journalnode', address),
         why: `this JournalNode ${JOURNAL_FAULTS.restarted.text}, so it accepts no edits until the next segment begins`,
-        ...adviseNewSegment(view),
+        ...adviseNewSegment(facts),
       })),
   },
   {
@@ -238,15 +246,15 @@ export const JOURNAL_NODE_RULES = defineRules([
     severity: 'warning',
     check: showJournalFault,
     stopsSwitchover: false,
-    find: view =>
-      (view.isJournalLost ? [] : (view.journalNodes ?? [])).flatMap(node => {
+    find: facts =>
+      (isJournalLost(facts) ? [] : (facts.journalNodes ?? [])).flatMap(node => {
         // The outage names the JournalNodes with old files, and no NameNode will bring them up to date.
-        if (describeMissingEdits(view) !== undefined) return []
+        if (describeMissingEdits(facts) !== undefined) return []
         const [fault = valueOf(node.answer)?.isBehind ? 'outOfSync' : undefined] = faultsOf(node)
         if (fault !== 'outOfSync' && fault !== 'newerEpoch') return []
-        const now = mayRoll(view) ? `, or at once after ${ROLL}` : ''
+        const now = mayRoll(facts) ? `, or at once after ${ROLL}` : ''
         const next =
-          view.active.length === 0
+          listActive(facts).length === 0
             ? 'wait until a NameNode is active, which then writes to it again'
             : `the NameNode writes to it again from the next segment on, within dfs.ha.log-roll.period${now}`
         return {
@@ -275,23 +283,26 @@ export const JOURNAL_NODE_RULES = defineRules([
   },
 ])
 
-function adviseNewSegment(view: View): Pick<Found, 'remedy' | 'never'> {
+function adviseNewSegment(facts: NameserviceFacts): Pick<Found, 'remedy' | 'never'> {
   return {
-    remedy: mayRoll(view)
+    remedy: mayRoll(facts)
       ? `begin a new segment with ${ROLL}, or wait up to dfs.ha.log-roll.period for the standby to do so`
       : 'wait: a new segment begins within dfs.ha.log-roll.period, once a NameNode is active and out of safe mode',
     never: 'restart a working JournalNode before that: the active NameNode would shut down',
   }
 }
 
-function adviseOnBlankNode(view: View, host: string): string {
-  return runsJava(view, 'journalnode', host)
+function adviseOnBlankNode(facts: NameserviceFacts, host: string): string {
+  return runsJava(facts, 'journalnode', host)
     ? `do not format it. On ${host}: check that the disk of dfs.journalnode.edits.dir is mounted. If that disk is new, stop the JournalNode, ${COPY_JOURNAL}. Then start it again. Or run ${cmd`sudo baton adopt journalnode`} there, because Baton's JournalNode fetches the edits itself`
     : `do not format it: it copies everything from the others. ${batonCmd('journal ls')} says what it waits for`
 }
 
 /** Returns the JournalNodes whose first fault is `fault`. Other faults wait until it is corrected. */
-function withFault({ journalNodes = [] }: View, fault: JournalFault): readonly JournalNodeFacts[] {
+function withFault(
+  { journalNodes = [] }: NameserviceFacts,
+  fault: JournalFault,
+): readonly JournalNodeFacts[] {
   return journalNodes.filter(node => faultsOf(node)[0] === fault)
 }
 
@@ -299,27 +310,32 @@ function withFault({ journalNodes = [] }: View, fault: JournalFault): readonly J
  * A roll writes an edit, so it would end a NameNode that has lost the majority. Safe mode refuses it,
  * and in a stall it would keep the namespace lock while it waits.
  */
-function mayRoll({ active, isJournalLost }: View): boolean {
+function mayRoll(facts: NameserviceFacts): boolean {
   return (
-    !isJournalLost &&
-    active.some(({ safeMode, service }) => (valueOf(safeMode) ?? '') === '' && !service?.stall)
+    !isJournalLost(facts) &&
+    listActive(facts).some(
+      ({ safeMode, service }) => (valueOf(safeMode) ?? '') === '' && !service?.stall,
+    )
   )
 }
 
 /** True if the active NameNode cannot write, though all that the JournalNodes need is a new writer. */
-function needsOnlyNewWriter(view: View): boolean {
-  const { journalNodes = [], isJournalLost, isNewWriterRefused } = view
+function needsOnlyNewWriter(facts: NameserviceFacts): boolean {
+  const { journalNodes = [] } = facts
   const allAnswer = journalNodes.every(({ answer }) => answer.kind !== 'silent')
-  return isJournalLost && !isNewWriterRefused && allAnswer
+  return isJournalLost(facts) && !isNewWriterRefused(facts) && allAnswer
 }
 
 /** Returns the active NameNode if most JournalNodes do not take its edits, but would take another's. */
-function listOutOfSync(view: View): readonly NameNodeFacts[] {
-  return needsOnlyNewWriter(view) ? view.active.slice(0, 1) : []
+function listOutOfSync(facts: NameserviceFacts): readonly NameNodeFacts[] {
+  return needsOnlyNewWriter(facts) ? listActive(facts).slice(0, 1) : []
 }
 
 /** True if the NameNode goes on confirming edits, because its own list still has a majority. */
-function writesToOwnList({ lists = [], journalNodes = [] }: View, { id }: NameNodeFacts): boolean {
+function writesToOwnList(
+  { lists = [], journalNodes = [] }: NameserviceFacts,
+  { id }: NameNodeFacts,
+): boolean {
   const own = lists.find(
     ({ part, party, name }) => part === 'journalnode' && party === 'namenode' && name === id,
   )
@@ -329,7 +345,7 @@ function writesToOwnList({ lists = [], journalNodes = [] }: View, { id }: NameNo
   return !lacksMajority(own.addresses, isOut)
 }
 
-function nameFaults({ journalNodes = [] }: View): string {
+function nameFaults({ journalNodes = [] }: NameserviceFacts): string {
   const named = journalNodes.flatMap(node =>
     causeOf(node.answer) === 'outOfService'
       ? `${node.address} cannot use its journal (${whyNot(node.answer)})`
@@ -340,27 +356,28 @@ function nameFaults({ journalNodes = [] }: View): string {
   return named.length === 0 ? '' : `. ${named.join('; ')}`
 }
 
-function lostMajority(view: View): Found {
-  const { active, journalNodes = [] } = view
+function lostMajority(facts: NameserviceFacts): Found {
+  const { journalNodes = [] } = facts
+  const active = listActive(facts)
   const isOut = active.length > 0 ? refusesEdits : refusesNewWriter
   const count = `${journalNodes.filter(node => !isOut(node)).length} of ${journalNodes.length}`
   const unsureCount = journalNodes.filter(({ answer }) => mayServeOthers(answer)).length
-  const isUnsure = isJournalUnsure(view)
+  const isUnsure = isJournalUnsure(facts)
   const so =
     active.length === 0
       ? 'without it no NameNode becomes active'
-      : `${isUnsure ? 'without it ' : ''}the active NameNode shuts down at its next write${view.isNewWriterRefused ? ', and no other can take over' : ''}`
+      : `${isUnsure ? 'without it ' : ''}the active NameNode shuts down at its next write${isNewWriterRefused(facts) ? ', and no other can take over' : ''}`
   return {
     ...about('journalnode'),
-    why: `${count} are ${isUnsure ? 'known to be ' : ''}available, but a majority is needed: ${so}${nameFaults(view)}`,
-    remedy: adviseOnMajority(view),
-    ...(view.isNewWriterRefused && {
+    why: `${count} are ${isUnsure ? 'known to be ' : ''}available, but a majority is needed: ${so}${nameFaults(facts)}`,
+    remedy: adviseOnMajority(facts),
+    ...(isNewWriterRefused(facts) && {
       gist: isUnsure
         ? `no answer from ${unsureCount} of ${journalNodes.length} JournalNodes`
         : `${count} JournalNodes are available`,
     }),
     ...(active.length > 0 &&
-      view.isNewWriterRefused && {
+      isNewWriterRefused(facts) && {
         never:
           'fail over before that: the old and the new active NameNode both' +
           ' need that majority, and both would shut down',
@@ -368,19 +385,19 @@ function lostMajority(view: View): Found {
   }
 }
 
-function adviseOnMajority(view: View): string {
-  const { journalNodes = [] } = view
+function adviseOnMajority(facts: NameserviceFacts): string {
+  const { journalNodes = [] } = facts
   const silent = journalNodes.filter(({ answer }) => answer.kind === 'silent')
   // A restart of JournalNodes that only this host cannot reach would end the active NameNode.
   const needsRestart = silent.some(({ answer }) => mayServeOthers(answer) && !isRefused(answer))
-  const writer = needsRestart ? view.active[0] : undefined
-  const there = writer && adviseStatusOn(view, writer.host)
+  const writer = needsRestart ? listActive(facts)[0] : undefined
+  const there = writer && adviseStatusOn(facts, writer.host)
   const check =
     there &&
     `${there}, and on their own hosts. If they answer on their own hosts, repair the network or the firewall. Only if they are silent everywhere, `
-  if (silent.length > 0) return adviseStarts(view, 'journalnode', silent, 'start them', check)
-  if (lacksMajority(journalNodes, isMissing)) return adviseOnBlankJournal(view)
-  const full = withFault(view, 'diskFull').map(({ address }) => address)
+  if (silent.length > 0) return adviseStarts(facts, 'journalnode', silent, 'start them', check)
+  if (lacksMajority(journalNodes, isMissing)) return adviseOnBlankJournal(facts)
+  const full = withFault(facts, 'diskFull').map(({ address }) => address)
   if (full.length === 0) return 'correct the JournalNodes that are named below'
   return `${adviseOnFullDisks(full)}. Never ${NEVER_DELETE_EDITS}`
 }
@@ -393,22 +410,23 @@ function adviseOnFullDisks(addresses: readonly string[]): string {
 
 /** The active NameNode cannot be kept, because it has to write an edit to begin a new segment. */
 function adviseNewWriter(
-  view: View,
+  facts: NameserviceFacts,
   active: NameNodeFacts,
 ): Pick<Found, 'remedy' | 'refersToOthers'> {
-  const { candidates, election } = view
-  const [next] = candidates
-  if (view.active.length > 1) return { remedy: 'check again when only one NameNode is active' }
+  const { election } = facts
+  const [next] = listCandidates(facts)
+  if (listActive(facts).length > 1)
+    return { remedy: 'check again when only one NameNode is active' }
   if (next === undefined) return referToOthers(', so that a standby can take over')
   const how =
     election === undefined
       ? batonCmdOnOne('haadmin', `-failover ${active.id} ${next.id}`)
-      : `end ${active.id} on ${active.host}: ${adviseKill(view, active)}`
+      : `end ${active.id} on ${active.host}: ${adviseKill(facts, active)}`
   return { remedy: `let ${next.id} take over from ${active.id} and begin a new segment: ${how}` }
 }
 
-function adviseOnOtherCluster(view: View, node: JournalNodeFacts): string {
-  const { journalNodes = [] } = view
+function adviseOnOtherCluster(facts: NameserviceFacts, node: JournalNodeFacts): string {
+  const { journalNodes = [] } = facts
   const key = 'dfs.namenode.shared.edits.dir'
   if (lacksMajority(journalNodes, one => faultsOf(one).includes('otherCluster'))) {
     return `do not move any files. Check that ${key} and dfs.journalnode.edits.dir are those of this cluster`
@@ -417,5 +435,5 @@ function adviseOnOtherCluster(view: View, node: JournalNodeFacts): string {
     return 'first correct the other JournalNodes, because there is no majority without this one'
   }
   const host = hostOf(node.address)
-  return `if it serves that other cluster, correct ${key}. Otherwise, on ${host}: ${adviseNewJournal(view, host)}. Then ${commandToRestart(view, 'journalnode', host)}`
+  return `if it serves that other cluster, correct ${key}. Otherwise, on ${host}: ${adviseNewJournal(facts, host)}. Then ${commandToRestart(facts, 'journalnode', host)}`
 }

@@ -4,8 +4,10 @@ import { about } from '../../subjects.ts'
 import type { MemberList } from '../../facts/member-list.ts'
 import { groupLists } from '../../spare/lists.ts'
 import { nameParties } from '../../spare-text/words.ts'
-import type { View } from '../takeover/view.ts'
 import { defineRules } from './rule.ts'
+import type { NameserviceFacts } from '../../facts/facts.ts'
+import { listCandidates } from '../takeover/candidates.ts'
+import { findHindered } from '../takeover/takeover-quorums.ts'
 
 type Groups = ReadonlyMap<string, readonly MemberList[]>
 
@@ -29,14 +31,16 @@ function nameOutdated(groups: Groups, named: readonly { readonly address: string
     .join(', or ')
 }
 
-function groupServers({ lists = [] }: View, party: MemberList['party']): Groups {
+function groupServers({ lists = [] }: NameserviceFacts, party: MemberList['party']): Groups {
   return groupLists(lists.filter(list => list.part === 'server' && list.party === party))
 }
 
 export const LIST_RULES = defineRules([
   {
     name: 'journalnode-lists-differ',
-    severity: ({ candidates, hindered }) => {
+    severity: facts => {
+      const candidates = listCandidates(facts)
+      const hindered = findHindered(facts)
       if (hindered.size === 0 || candidates.some(({ id }) => !hindered.has(id))) return 'warning'
       return candidates.length === 0 ? 'error' : 'unclear'
     },
@@ -44,9 +48,10 @@ export const LIST_RULES = defineRules([
     // A switchover is a step of the change.
     stopsSwitchover: 'byOwnCheck',
     logs: 'none',
-    find: ({ lists = [], hindered, journalNodes }) => {
+    find: facts => {
+      const { lists = [], journalNodes } = facts
       const groups = groupLists(lists.filter(({ part }) => part === 'journalnode'))
-      const [gist] = [...hindered.values()].map(({ text }) => text)
+      const [gist] = [...findHindered(facts).values()].map(({ text }) => text)
       if (groups.size <= 1 && gist === undefined) return []
       const lead =
         groups.size > 1
@@ -63,9 +68,9 @@ export const LIST_RULES = defineRules([
     check: 'warning',
     stopsSwitchover: false,
     logs: 'none',
-    find: view => {
-      const groups = groupServers(view, 'server')
-      if (groups.size <= 1 || view.ensemble?.gap !== undefined) return []
+    find: facts => {
+      const groups = groupServers(facts, 'server')
+      if (groups.size <= 1 || facts.ensemble?.gap !== undefined) return []
       const why = `the running servers have different voters: ${describeGroups(groups)}`
       const remedy = `write the wanted list into every zoo.cfg. Then restart ${nameOutdated(groups)}: one at a time, and the leader last. Stop the servers that leave only after that`
       return [{ ...about('serverLists'), why, remedy }]
@@ -94,11 +99,11 @@ export const LIST_RULES = defineRules([
     check: 'notice',
     stopsSwitchover: false,
     logs: 'none',
-    find: view => {
-      const groups = groupServers(view, 'zkfc')
+    find: facts => {
+      const groups = groupServers(facts, 'zkfc')
       if (groups.size <= 1) return []
       const why = `the controllers know different coordination servers: ${describeGroups(groups)}`
-      const remedy = `write the wanted list into ha.zookeeper.quorum on every host. Then restart ${nameOutdated(groups, view.coordinationServers)}`
+      const remedy = `write the wanted list into ha.zookeeper.quorum on every host. Then restart ${nameOutdated(groups, facts.coordinationServers)}`
       return [{ ...about('controllerLists'), why, remedy }]
     },
   },

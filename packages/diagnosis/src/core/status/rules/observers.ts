@@ -2,17 +2,18 @@
 import { valueOf } from '../../facts/answers.ts'
 import { transitionCommand } from '../../standing/observer-commands.ts'
 import { adviseStart } from '../advice/silent-daemons.ts'
-import type { NameNodeFacts } from '../../facts/facts.ts'
-import type { View } from '../takeover/view.ts'
+import type { NameNodeFacts, NameserviceFacts } from '../../facts/facts.ts'
+import { isNewWriterRefused } from '../../spare/journal-majority.ts'
 
 function isHealthyIn(state: 'standby' | 'observer', { status, health }: NameNodeFacts): boolean {
   return valueOf(status)?.state === state && (valueOf(health) ?? '') === ''
 }
 
 /** Returns how to make an observer a standby, or undefined if there is none or none is needed. */
-export function adviseOnObserver(view: View): string | undefined {
-  const { nameNodes, election, isNewWriterRefused } = view
-  if (isNewWriterRefused || nameNodes.some(node => isHealthyIn('standby', node))) return undefined
+export function adviseOnObserver(facts: NameserviceFacts): string | undefined {
+  const { nameNodes, election } = facts
+  if (isNewWriterRefused(facts) || nameNodes.some(node => isHealthyIn('standby', node)))
+    return undefined
   const observers = nameNodes.filter(node => isHealthyIn('observer', node))
   const observer =
     observers.find(({ controller }) => controller?.answer.kind === 'answered') ?? observers[0]
@@ -23,6 +24,6 @@ export function adviseOnObserver(view: View): string | undefined {
   const start =
     controller === undefined || controller.answer.kind === 'answered'
       ? ''
-      : `. Then ${adviseStart(view, 'zkfc', host, controller.answer)}`
+      : `. Then ${adviseStart(facts, 'zkfc', host, controller.answer)}`
   return `make the observer ${id} a standby, so that it can take over: ${transitionCommand('Standby', id, isAutomatic)}${answer}${start}`
 }

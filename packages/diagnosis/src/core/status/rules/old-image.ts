@@ -5,22 +5,24 @@
  */
 import { classifySafeMode, isUnhealthyInSafeMode } from '@baton/hadoop'
 import { batonCmdOnOne } from '@baton/hadoop/cluster-commands'
-import { joinIds, mayServeOthers, valueOf } from '../../facts/answers.ts'
-import type { NameNodeFacts } from '../../facts/facts.ts'
-import type { View } from '../takeover/view.ts'
+import { joinIds, listActive, mayServeOthers, valueOf } from '../../facts/answers.ts'
+import type { NameNodeFacts, NameserviceFacts } from '../../facts/facts.ts'
 
 export const OLD_IMAGE_GUIDE = '"Start from an old image" in deploy/backup.md'
 
 /** Returns the advice for a standby that waits for DataNodes while no NameNode is active. */
-export function adviseBeforeDataNodes(view: View, node: NameNodeFacts): string | undefined {
+export function adviseBeforeDataNodes(
+  facts: NameserviceFacts,
+  node: NameNodeFacts,
+): string | undefined {
   const isActivatedInSafeMode =
-    view.election !== undefined && !isUnhealthyInSafeMode(valueOf(node.health) ?? '')
-  if (view.active.length > 0 || !isActivatedInSafeMode) return undefined
+    facts.election !== undefined && !isUnhealthyInSafeMode(valueOf(node.health) ?? '')
+  if (listActive(facts).length > 0 || !isActivatedInSafeMode) return undefined
   return 'first follow the other advice, until a NameNode is active. Leave stopped DataNodes stopped until then: after a start from an old image, only an active NameNode protects their newer blocks'
 }
 
 /** Returns the words that must precede the advice to start the first controller. */
-export function warnOfHeldReports({ nameNodes }: View): string {
+export function warnOfHeldReports({ nameNodes }: NameserviceFacts): string {
   const holders = nameNodes.filter(({ pendingReportCount = 0 }) => pendingReportCount > 0)
   const hasController = nameNodes.some(({ controller }) => controller?.answer.kind === 'answered')
   if (holders.length === 0 || hasController) return ''
@@ -31,7 +33,7 @@ export function warnOfHeldReports({ nameNodes }: View): string {
  * Returns the next steps during a pause for newer blocks, if no NameNode is active. Nothing tells
  * whether the right files are back, so the steps are safe in both cases.
  */
-export function adviseAfterNewerBlocks({ nameNodes }: View): string {
+export function adviseAfterNewerBlocks({ nameNodes }: NameserviceFacts): string {
   const doubt =
     'the NameNodes may have the right files now, or still old ones, and only an active NameNode can tell. These steps are safe in both cases'
   const outcome = `When a NameNode is active, start the DataNodes. With the right files it leaves safe mode, and with old ones it protects the blocks again`

@@ -1,9 +1,8 @@
 /** Rules that establish that there is one lock, and that only the controllers compete for it. */
 import { about } from '../../subjects.ts'
-import { hostOf, portOf, reportOf } from '../../facts/answers.ts'
+import { electionOf, hostOf, portOf, reportOf } from '../../facts/answers.ts'
 import { isStandalone } from '../../standing/ensemble.ts'
-import type { CoordinationServerFacts, NameNodeFacts } from '../../facts/facts.ts'
-import type { View } from '../takeover/view.ts'
+import type { CoordinationServerFacts, NameNodeFacts, NameserviceFacts } from '../../facts/facts.ts'
 import { defineRules } from './rule.ts'
 
 const key = 'ha.zookeeper.quorum'
@@ -20,8 +19,8 @@ export const ONE_ELECTION_RULES = defineRules([
     check: { severity: 'error', key },
     stopsSwitchover: true,
     logs: 'none',
-    find: view => {
-      const seen = describeSplit(view)
+    find: facts => {
+      const seen = describeSplit(facts)
       if (seen === undefined) return []
       const why = `${seen}. Each controller can get a lock of its own, and depose the other NameNode`
       const gist = 'the coordination servers are not one ensemble'
@@ -34,11 +33,11 @@ export const ONE_ELECTION_RULES = defineRules([
     check: { severity: 'warning', key },
     stopsSwitchover: false,
     logs: 'none',
-    find: view => {
-      const { listed = [] } = view.ensemble ?? {}
+    find: facts => {
+      const { listed = [] } = facts.ensemble ?? {}
       const alone = listed.find(isStandalone)
-      if (alone === undefined || describeSplit(view) !== undefined) return []
-      const others = listed.filter(one => !isStandalone(one) && !isSameServer(view, one, alone))
+      if (alone === undefined || describeSplit(facts) !== undefined) return []
+      const others = listed.filter(one => !isStandalone(one) && !isSameServer(facts, one, alone))
       if (others.length === 0) return []
       const why = `${alone.address} runs standalone, so a server at ${joinAddresses(others)} would have a lock of its own`
       return [
@@ -57,8 +56,8 @@ export const ONE_ELECTION_RULES = defineRules([
     check: 'error',
     stopsSwitchover: true,
     logs: 'none',
-    find: view => {
-      const seen = describeStrayLock(view)
+    find: facts => {
+      const seen = describeStrayLock(facts)
       if (seen === undefined) return []
       const why = `${seen}. No NameNode can take over until that lock is gone`
       const gist = "the lock belongs to no controller's session"
@@ -67,8 +66,8 @@ export const ONE_ELECTION_RULES = defineRules([
   },
 ])
 
-export function describeSplit(view: View): string | undefined {
-  const { listed = [], gap, areInStep = false } = view.ensemble ?? {}
+export function describeSplit(facts: NameserviceFacts): string | undefined {
+  const { listed = [], gap, areInStep = false } = facts.ensemble ?? {}
   const standalone = listed.filter(isStandalone)
   const [alone] = standalone
   if (alone === undefined) {
@@ -79,14 +78,14 @@ export function describeSplit(view: View): string | undefined {
   }
   const isRival = (other: CoordinationServerFacts): boolean =>
     other.answer.kind === 'answered' &&
-    !isSameServer(view, other, alone) &&
+    !isSameServer(facts, other, alone) &&
     !(areInStep && isStandalone(other))
   if (gap === undefined && !listed.some(isRival)) return undefined
   return `${joinAddresses(standalone)} ${standalone.length === 1 ? 'runs' : 'run'} standalone, apart from the other servers`
 }
 
 function isSameServer(
-  { hosts = [] }: View,
+  { hosts = [] }: NameserviceFacts,
   { address: one }: CoordinationServerFacts,
   { address: other }: CoordinationServerFacts,
 ): boolean {
@@ -103,12 +102,9 @@ function joinAddresses(servers: readonly CoordinationServerFacts[]): string {
  * sessions. So the lock counts as a stranger's only after two session timeouts in which the lock and
  * the session of its controller have stayed the same, and some controller has stayed connected.
  */
-export function describeStrayLock({
-  electionState,
-  nameNodes,
-  sessionTimeoutMs,
-  atMs,
-}: View): string | undefined {
+export function describeStrayLock(facts: NameserviceFacts): string | undefined {
+  const { nameNodes, sessionTimeoutMs, atMs } = facts
+  const electionState = electionOf(facts)
   if (electionState?.lock === undefined) return undefined
   const { namenodeId: id, session, sinceMs } = electionState.lock
   if (session === NO_SESSION) return `the lock names ${id}, but has no session, so it never expires`

@@ -1,29 +1,29 @@
 import { batonCmdOnOne } from '@baton/hadoop/cluster-commands'
 import { describeEffectOfPause, pausedUntil } from '@baton/zkfc'
 import { about } from '../../subjects.ts'
-import { reportOf } from '../../facts/answers.ts'
-import { isFailoverPaused } from '../takeover/paused-failover.ts'
+import { listActive, reportOf } from '../../facts/answers.ts'
 import { isPlainOutage } from './outage.ts'
 import { defineRules } from './rule.ts'
 import { adviseOnSafeModePause } from './safe-mode-pause.ts'
+import { isFailoverPaused, listPauses } from '../takeover/candidates.ts'
 
 export const PAUSE_RULES = defineRules([
   {
     name: 'paused',
-    severity: view => (isFailoverPaused(view) ? 'error' : 'warning'),
+    severity: facts => (isFailoverPaused(facts) ? 'error' : 'warning'),
     check: 'notice',
     stopsSwitchover: 'ifError',
     logs: 'none',
-    find: view =>
-      view.pauses.map(pause => ({
+    find: facts =>
+      listPauses(facts).map(pause => ({
         ...(pause.namenodeId
           ? about('namenode', pause.namenodeId)
-          : about('nameservice', view.nameservice)),
+          : about('nameservice', facts.nameservice)),
         why: `${pausedUntil(pause)}. ${describeEffectOfPause(pause.namenodeId)}`,
-        ...(adviseOnSafeModePause(view, [pause]) ?? {
+        ...(adviseOnSafeModePause(facts, [pause]) ?? {
           // The finding about such an outage says when to end the pause.
           remedy:
-            isPlainOutage(view) && isFailoverPaused(view)
+            isPlainOutage(facts) && isFailoverPaused(facts)
               ? 'follow the advice above. No failover happens before this pause ends'
               : `once the work is done: ${batonCmdOnOne('resume')}`,
         }),
@@ -36,23 +36,25 @@ export const PAUSE_RULES = defineRules([
     severity: 'error',
     check: 'notice',
     stopsSwitchover: true,
-    find: ({ pauses, nameNodes, active }) =>
-      pauses.length === 0
+    find: facts => {
+      const pauses = listPauses(facts)
+      return pauses.length === 0
         ? []
-        : nameNodes.flatMap(({ id, host, controller }) => {
+        : facts.nameNodes.flatMap(({ id, host, controller }) => {
             const isAlive = controller?.answer.kind === 'answered'
             const known = reportOf(controller)?.pauses ?? []
             if (!isAlive || controller.denial || known.length === pauses.length) return []
             const why =
               'it is running but has not confirmed the pause, so it may still start a failover'
             // During an outage, the advice is to end the pause.
-            const condition = active.length === 0 ? 'only if you keep the pause: ' : ''
+            const condition = listActive(facts).length === 0 ? 'only if you keep the pause: ' : ''
             const isAutomatic = pauses.every(({ hasFutureBlocks }) => hasFutureBlocks)
             const tell = isAutomatic
               ? 'check that it reaches the coordination service'
               : `repeat ${batonCmdOnOne('pause')}`
             const remedy = `${condition}${tell}. Hadoop's own controller does not support pauses: if this is one, stop it on ${host} until the pause is over`
             return [{ ...about('zkfc', id), why, remedy }]
-          }),
+          })
+    },
   },
 ])

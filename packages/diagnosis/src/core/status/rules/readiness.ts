@@ -5,9 +5,16 @@ import { LAG_TXNS_MAX } from '@baton/zkfc'
 import type { Obstacle, SafeModeRisk } from '@baton/zkfc'
 import { cmd } from '@baton/runtime'
 import { about } from '../../subjects.ts'
-import { isBusy, reportOf, valueOf } from '../../facts/answers.ts'
+import {
+  electionOf,
+  isBusy,
+  listActive,
+  listPossibleStandbys,
+  reportOf,
+  valueOf,
+} from '../../facts/answers.ts'
 import { firewallOf, commandToBootstrap, commandToRestart } from '../advice/commands.ts'
-import type { NameNodeFacts } from '../../facts/facts.ts'
+import type { NameNodeFacts, NameserviceFacts } from '../../facts/facts.ts'
 import { findLeaseFault } from '../evidence/lease-faults.ts'
 import { podOf } from '../../facts/pod-names.ts'
 import {
@@ -19,7 +26,6 @@ import {
 } from '../../standing/readiness.ts'
 import { adviseTailing } from '../advice/tailing-advice.ts'
 import { estimateCatchUp, secondsText, type CatchUp } from '../takeover/takeover-time.ts'
-import type { View } from '../takeover/view.ts'
 import { usesOtherEnsemble } from './coordination.ts'
 import {
   adviseConnection,
@@ -34,6 +40,8 @@ import { adviseOnElection } from './idle-controller.ts'
 import { OLD_IMAGE_GUIDE } from './old-image.ts'
 import { adviseOnSafeModePause } from './safe-mode-pause.ts'
 import { defineRules, delayMove, errorIfNoCandidate, lacksElection, type Found } from './rule.ts'
+import { findFitHandover, listPauses } from '../takeover/candidates.ts'
+import { isNewWriterRefused } from '../../spare/journal-majority.ts'
 
 const NEVER_AFTER_OLD_IMAGE =
   'fail over if the NameNodes were started from an old image: the standby would delete the newer blocks'
@@ -46,17 +54,18 @@ export const READINESS_RULES = defineRules([
     affectsOnlyClients: true,
     check: 'notice',
     stopsSwitchover: false,
-    find: view => {
-      if (view.dueHandover === undefined) return []
-      const { from, to, reason } = view.dueHandover
+    find: facts => {
+      const handover = findFitHandover(facts)
+      if (handover === undefined) return []
+      const { from, to, reason, isPartial } = handover
       const why = `${reason.text}, so it cannot serve blocks`
-      if (findKnownRisk(to, view) !== undefined) {
+      if (findKnownRisk(to, facts) !== undefined) {
         const wait = `wait while the number of its reported blocks grows. ${IF_IT_LASTS}`
-        const remedy = reason.kind === 'noDataNodes' ? adviseConnection(view, from) : wait
-        return [{ ...about('namenode', from.id), why, remedy, ...forbidRiskyFailover(view) }]
+        const remedy = reason.kind === 'noDataNodes' ? adviseConnection(facts, from) : wait
+        return [{ ...about('namenode', from.id), why, remedy, ...forbidRiskyFailover(facts) }]
       }
-      const share = view.dueHandover.isPartial ? 'only some of them' : 'them'
-      const remedy = adviseHandover(view, view.dueHandover)
+      const share = isPartial ? 'only some of them' : 'them'
+      const remedy = adviseHandover(facts, handover)
       // The standby's count of queued reports may be old, and DataNodes may have yet to report.
       const caution = valueOf(from.safeMode) === '' ? {} : { never: NEVER_AFTER_OLD_IMAGE }
       return [
@@ -74,30 +83,30 @@ export const READINESS_RULES = defineRules([
     severity: errorIfNoCandidate,
     check: 'notice',
     stopsSwitchover: 'ifError',
-    find: view => view.others.flatMap(node => explainObstacles(view, node)),
+    find: facts => listPossibleStandbys(facts).flatMap(node => explainObstacles(facts, node)),
   },
   {
     name: 'standby-lags',
-    severity: view =>
-      view.others.some(findOverdue) ||
-      findLagging(view).some(({ behindTxns }) => behindTxns > LAG_TXNS_MAX)
+    severity: facts =>
+      listPossibleStandbys(facts).some(findOverdue) ||
+      findLagging(facts).some(({ behindTxns }) => behindTxns > LAG_TXNS_MAX)
         ? 'warning'
         : 'notice',
     check: ({ severity }) => severity === 'warning' && 'notice',
     stopsSwitchover: 'byOwnCheck',
-    find: view => [
-      ...view.others.flatMap(node => {
+    find: facts => [
+      ...listPossibleStandbys(facts).flatMap(node => {
         const overdue = findOverdue(node)
         return overdue ? explainDifference(node.id, overdue) : []
       }),
-      ...findLagging(view)
+      ...findLagging(facts)
         .filter(({ node }) => !findOverdue(node))
         .map(({ node, behindTxns, durationMs }) => ({
           ...about('namenode', node.id),
           why: `it lacks ${behindTxns} edits. Loading them would add about ${secondsText(durationMs)} to a failover`,
           remedy:
-            (behindTxns > LAG_TXNS_MAX ? adviseCatchUp(view, node) : '') +
-            `${adviseTailing(view, node)}. If these keys are set already, check the log of ${node.id} instead`,
+            (behindTxns > LAG_TXNS_MAX ? adviseCatchUp(facts, node) : '') +
+            `${adviseTailing(facts, node)}. If these keys are set already, check the log of ${node.id} instead`,
         })),
     ],
   },
@@ -111,15 +120,15 @@ export const ACTIVE_SERVICE_RULES = defineRules([
     affectsOnlyClients: true,
     check: 'notice',
     stopsSwitchover: 'byOwnCheck',
-    find: view =>
-      view.active.flatMap(node => {
+    find: facts =>
+      listActive(facts).flatMap(node => {
         const why = valueOf(node.safeMode) ?? ''
-        if (why === '' || view.dueHandover !== undefined) return []
+        if (why === '' || findFitHandover(facts) !== undefined) return []
         return [
           {
             ...about('namenode', node.id),
             why: `clients cannot write: ${why}`,
-            ...adviseOnActive(view, node),
+            ...adviseOnActive(facts, node),
           },
         ]
       }),
@@ -130,16 +139,16 @@ export const ACTIVE_SERVICE_RULES = defineRules([
     affectsOnlyClients: true,
     check: 'notice',
     stopsSwitchover: false,
-    find: view =>
-      view.active.flatMap(node => {
-        const lost = describeLostDataNodes(node, view)
-        if (lost === undefined || view.dueHandover !== undefined) return []
-        const counts = view.nameNodes.flatMap(({ id, dataNodes }) =>
+    find: facts =>
+      listActive(facts).flatMap(node => {
+        const lost = describeLostDataNodes(node, facts)
+        if (lost === undefined || findFitHandover(facts) !== undefined) return []
+        const counts = facts.nameNodes.flatMap(({ id, dataNodes }) =>
           dataNodes === undefined ? [] : [`${dataNodes.heardCount} to ${id}`],
         )
         const why = `${lost}, so clients miss blocks. DataNodes that send heartbeats: ${counts.join(', ')}`
-        const remedy = adviseOnSilentDataNodes(view, node)
-        return [{ ...about('namenode', node.id), why, remedy, ...forbidRiskyFailover(view) }]
+        const remedy = adviseOnSilentDataNodes(facts, node)
+        return [{ ...about('namenode', node.id), why, remedy, ...forbidRiskyFailover(facts) }]
       }),
   },
   {
@@ -147,18 +156,18 @@ export const ACTIVE_SERVICE_RULES = defineRules([
     severity: 'warning',
     check: 'notice',
     stopsSwitchover: false,
-    find: view =>
-      view.active.flatMap(node => {
+    find: facts =>
+      listActive(facts).flatMap(node => {
         if (node.hasOnlyWithdrawnDataNodes) {
           return {
             ...about('namenode', node.id),
             why: 'each of its live DataNodes is marked for decommission or maintenance, so no file can be stored',
-            remedy: `unless that is intended, correct the files of dfs.hosts.exclude and dfs.hosts on the hosts of all NameNodes, and run ${hdfsCmdAt(view.nameservice, 'dfsadmin', '-refreshNodes')}. Also start any DataNodes that are down`,
+            remedy: `unless that is intended, correct the files of dfs.hosts.exclude and dfs.hosts on the hosts of all NameNodes, and run ${hdfsCmdAt(facts.nameservice, 'dfsadmin', '-refreshNodes')}. Also start any DataNodes that are down`,
           }
         }
         // The stand-in NameNode of the demo needs no DataNodes.
         if (node.software?.implementation !== 'java' || node.dataNodes?.liveCount !== 0) return []
-        const isExplained = describeLostDataNodes(node, view) ?? view.dueHandover
+        const isExplained = describeLostDataNodes(node, facts) ?? findFitHandover(facts)
         if (isExplained || isBusy(node) || valueOf(node.safeMode) !== '') return []
         return {
           ...about('namenode', node.id),
@@ -172,7 +181,7 @@ export const ACTIVE_SERVICE_RULES = defineRules([
 ])
 
 type Explanation = Omit<Found, 'subjects'> | undefined
-type Explain = (view: View, node: NameNodeFacts, obstacle: Obstacle) => Explanation
+type Explain = (facts: NameserviceFacts, node: NameNodeFacts, obstacle: Obstacle) => Explanation
 
 /** An obstacle has no explanation here if another rule reports its cause, as for a pause or a lag. */
 const EXPLANATIONS: Readonly<Partial<Record<Obstacle['kind'], Explain>>> = {
@@ -182,9 +191,9 @@ const EXPLANATIONS: Readonly<Partial<Record<Obstacle['kind'], Explain>>> = {
   fewDataNodes: explainDataNodes,
   election: explainElection,
   journalNodes: explainJournalNodes,
-  journalNodeName: (view, { id, host }, { text }) => ({
+  journalNodeName: (facts, { id, host }, { text }) => ({
     why: `it would exit in a failover, because ${text}. A NameNode needs all these names, even those of JournalNodes that are down`,
-    remedy: `make that name resolve on ${host}${podOf(view, host) ? NEEDS_SERVICE : ''}, and wait 15 s, because Java remembers a failed lookup. If the JournalNode was removed, restart ${id} and its controller with the new dfs.namenode.shared.edits.dir`,
+    remedy: `make that name resolve on ${host}${podOf(facts, host) ? NEEDS_SERVICE : ''}, and wait 15 s, because Java remembers a failed lookup. If the JournalNode was removed, restart ${id} and its controller with the new dfs.namenode.shared.edits.dir`,
     never: 'fail over or restart a NameNode while its files name that JournalNode: it would exit',
   }),
   edits: explainEdits,
@@ -212,49 +221,57 @@ const EXPLANATIONS: Readonly<Partial<Record<Obstacle['kind'], Explain>>> = {
     remedy: `on ${host}: add .corrupt to the name of that file. ${id} needs no restart, and reads its edits from the shared edit log`,
     never: `fail over before that: ${id} would exit`,
   }),
-  journalWebPorts: (view, { id, host }, { text }) => ({
+  journalWebPorts: (facts, { id, host }, { text }) => ({
     why: `${text}. A NameNode downloads edits there, and exits in a failover if it cannot`,
-    remedy: `let ${host} connect to these ports: check ${firewallOf(view, host)}, and the address that the JournalNodes' web ports listen on`,
+    remedy: `let ${host} connect to these ports: check ${firewallOf(facts, host)}, and the address that the JournalNodes' web ports listen on`,
     never: `fail over before that: ${id} may exit`,
   }),
-  upgrade: (view, { id, host }, { text }) => ({
+  upgrade: (facts, { id, host }, { text }) => ({
     why: `${text}, so the upgraded DataNodes cannot register with it`,
-    remedy: `on ${host}: stop ${id}, run ${commandToBootstrap(view, host)} as its user, and start it again. Then restart the DataNodes that it does not list`,
+    remedy: `on ${host}: stop ${id}, run ${commandToBootstrap(facts, host)} as its user, and start it again. Then restart the DataNodes that it does not list`,
     never: `fail over before that, or start ${id} with -upgrade`,
   }),
   electionAcl: explainAcl,
   breadcrumbAcl: explainAcl,
-  unknownNameNode: (view, { host }, { text }) =>
-    view.active.length === 0
+  unknownNameNode: (facts, { host }, { text }) =>
+    listActive(facts).length === 0
       ? undefined
       : {
           why: `${text}, which the breadcrumb names, so it would refuse to take over`,
-          remedy: `on ${host}: make sure that dfs.ha.namenodes.${view.nameservice} lists that NameNode, then ${commandToRestart(view, 'zkfc', host)}`,
+          remedy: `on ${host}: make sure that dfs.ha.namenodes.${facts.nameservice} lists that NameNode, then ${commandToRestart(facts, 'zkfc', host)}`,
         },
 }
 
-function explainObstacles(view: View, node: NameNodeFacts): readonly Found[] {
+function explainObstacles(facts: NameserviceFacts, node: NameNodeFacts): readonly Found[] {
   const state = valueOf(node.status)?.state
   if (state === undefined) return []
   // A NameNode that is starting or stopping is no standby, and gets the advice to wait.
-  const { obstacles } = takeoverBy(node, view) ?? {
+  const { obstacles } = takeoverBy(node, facts) ?? {
     obstacles: [{ kind: 'safeMode', text: `it is ${state}` } as const],
   }
   return obstacles.flatMap(obstacle => {
     const { kind, text } = obstacle
-    const found = EXPLANATIONS[kind]?.(view, node, obstacle)
+    const found = EXPLANATIONS[kind]?.(facts, node, obstacle)
     return found ? { ...about('namenode', node.id), gist: text, quoted: [text], ...found } : []
   })
 }
 
-function explainAcl(_: View, { id, host }: NameNodeFacts, { text }: Obstacle): Explanation {
+function explainAcl(
+  _: NameserviceFacts,
+  { id, host }: NameNodeFacts,
+  { text }: Obstacle,
+): Explanation {
   return {
     why: `${text}, so it could not take over`,
     remedy: `give the controller of ${id} all rights to that znode with setAcl in ${cmd`baton zkcli`}. If the ACL is right, correct ha.zookeeper.auth or the controller's login on ${host}, and restart that controller`,
   }
 }
 
-function explainJournalNodes(view: View, node: NameNodeFacts, { text }: Obstacle): Explanation {
+function explainJournalNodes(
+  facts: NameserviceFacts,
+  node: NameNodeFacts,
+  { text }: Obstacle,
+): Explanation {
   const { id, host } = node
   const fault = findLeaseFault(node)
   if (fault?.kind === 'journalRefusal') {
@@ -267,18 +284,22 @@ function explainJournalNodes(view: View, node: NameNodeFacts, { text }: Obstacle
       gist: `the JournalNodes refuse the controller of ${id}`,
     }
   }
-  if (view.isNewWriterRefused) return undefined
+  if (isNewWriterRefused(facts)) return undefined
   return {
     why: `it would exit in a failover, because ${text}`,
-    remedy: `let ${host} connect to these JournalNodes: check ${firewallOf(view, host)}, dfs.namenode.shared.edits.dir there, and that they admit the user of its controller`,
+    remedy: `let ${host} connect to these JournalNodes: check ${firewallOf(facts, host)}, dfs.namenode.shared.edits.dir there, and that they admit the user of its controller`,
     never: `fail over before that: ${id} would exit`,
     gist: `the host of ${id} reaches no majority of the JournalNodes`,
   }
 }
 
-function explainEdits(view: View, node: NameNodeFacts, { text }: Obstacle): Explanation {
+function explainEdits(
+  facts: NameserviceFacts,
+  node: NameNodeFacts,
+  { text }: Obstacle,
+): Explanation {
   const { id, host } = node
-  const { obstacles = [] } = takeoverBy(node, view) ?? {}
+  const { obstacles = [] } = takeoverBy(node, facts) ?? {}
   if (obstacles.some(({ kind }) => kind === 'journalNodes')) return undefined
   return {
     why: `${text}, so it could not become active in a failover, and may exit`,
@@ -287,13 +308,21 @@ function explainEdits(view: View, node: NameNodeFacts, { text }: Obstacle): Expl
   }
 }
 
-function explainDataNodes(view: View, node: NameNodeFacts, { text }: Obstacle): Explanation {
-  if (takeoverBy(node, view)?.obstacles.some(({ kind }) => kind === 'upgrade')) return undefined
+function explainDataNodes(
+  facts: NameserviceFacts,
+  node: NameNodeFacts,
+  { text }: Obstacle,
+): Explanation {
+  if (takeoverBy(node, facts)?.obstacles.some(({ kind }) => kind === 'upgrade')) return undefined
   const why = `${text}, so it could not serve blocks after a failover`
-  return { why, remedy: `if it has just started, wait. Otherwise ${adviseConnection(view, node)}` }
+  return { why, remedy: `if it has just started, wait. Otherwise ${adviseConnection(facts, node)}` }
 }
 
-function explainSafeMode(view: View, node: NameNodeFacts, { text }: Obstacle): Explanation {
+function explainSafeMode(
+  facts: NameserviceFacts,
+  node: NameNodeFacts,
+  { text }: Obstacle,
+): Explanation {
   const message = valueOf(node.safeMode) ?? ''
   const reason = valueOf(node.status)?.notReadyReason ?? (message || text)
   const wait = {
@@ -302,29 +331,33 @@ function explainSafeMode(view: View, node: NameNodeFacts, { text }: Obstacle): E
   return {
     why: `it is not ready to become active: ${reason}`,
     quoted: [reason],
-    ...(message === '' ? wait : adviseOnSafeMode(view, node)),
+    ...(message === '' ? wait : adviseOnSafeMode(facts, node)),
     gist: `${node.id} is not ready`,
   }
 }
 
-function explainElection(view: View, node: NameNodeFacts, { text }: Obstacle): Explanation {
-  const { active, electionState, pauses } = view
+function explainElection(
+  facts: NameserviceFacts,
+  node: NameNodeFacts,
+  { text }: Obstacle,
+): Explanation {
+  const active = listActive(facts)
   const report = reportOf(node.controller)
-  const holder = electionState?.lock?.namenodeId ?? active[0]?.id
+  const holder = electionOf(facts)?.lock?.namenodeId ?? active[0]?.id
   const isExplained =
     active.length !== 1 ||
     holder !== active[0]?.id ||
-    (lacksElection(view) && !usesOtherEnsemble(view)) ||
-    pauses.length > 0 ||
+    (lacksElection(facts) && !usesOtherEnsemble(facts)) ||
+    listPauses(facts).length > 0 ||
     (valueOf(node.health) ?? '') !== ''
   if (report === undefined || isExplained) return undefined
-  const remedy = adviseOnElection(view, node)
+  const remedy = adviseOnElection(facts, node)
   return { why: `${text}, so it would not take over`, remedy }
 }
 
-function adviseOnActive(view: View, node: NameNodeFacts): Advice {
-  const advice = adviseOnSafeMode(view, node)
-  const { never } = forbidRiskyFailover(view)
+function adviseOnActive(facts: NameserviceFacts, node: NameNodeFacts): Advice {
+  const advice = adviseOnSafeMode(facts, node)
+  const { never } = forbidRiskyFailover(facts)
   // The advice on newer blocks forbids a failover by itself.
   if (never === undefined || classifySafeMode(valueOf(node.safeMode) ?? '') === 'blocksFromFuture')
     return advice
@@ -332,36 +365,39 @@ function adviseOnActive(view: View, node: NameNodeFacts): Advice {
 }
 
 /** An unproven queue is no news at every start. `baton switchover` seeks the proof by itself. */
-function findKnownRisk(node: NameNodeFacts, { nameNodes }: View): SafeModeRisk | undefined {
+function findKnownRisk(
+  node: NameNodeFacts,
+  { nameNodes }: NameserviceFacts,
+): SafeModeRisk | undefined {
   const risk = findRiskOfTakeover(node, nameNodes)
   return risk?.kind === 'unprovenQueue' ? undefined : risk
 }
 
-function forbidRiskyFailover(view: View): Pick<Found, 'never'> {
-  const [risk] = view.nameNodes.flatMap(node => findKnownRisk(node, view) ?? [])
+function forbidRiskyFailover(facts: NameserviceFacts): Pick<Found, 'never'> {
+  const [risk] = facts.nameNodes.flatMap(node => findKnownRisk(node, facts) ?? [])
   return risk === undefined ? {} : { never: `fail over, or stop the active NameNode: ${risk.text}` }
 }
 
-function adviseHandover(view: View, { from, to, isPartial }: DueHandover): string {
+function adviseHandover(facts: NameserviceFacts, { from, to, isPartial }: DueHandover): string {
   if (isPartial) {
-    return `${adviseConnection(view, from)}. The role stays, because ${to.id} lacks DataNodes that ${from.id} had`
+    return `${adviseConnection(facts, from)}. The role stays, because ${to.id} lacks DataNodes that ${from.id} had`
   }
-  return delayMove(view) + adviseMove(view, from, to)
+  return delayMove(facts) + adviseMove(facts, from, to)
 }
 
-function adviseMove(view: View, from: NameNodeFacts, to: NameNodeFacts): string {
-  if (view.election === undefined) return batonCmdOnOne('haadmin', `-failover ${from.id} ${to.id}`)
+function adviseMove(facts: NameserviceFacts, from: NameNodeFacts, to: NameNodeFacts): string {
+  if (facts.election === undefined) return batonCmdOnOne('haadmin', `-failover ${from.id} ${to.id}`)
   const command = batonCmdOnOne('switchover', `--to ${to.id}`)
-  if (view.pauses.length > 0) {
+  if (listPauses(facts).length > 0) {
     const end =
-      adviseOnSafeModePause(view)?.remedy ?? `end the pause with ${batonCmdOnOne('resume')}`
+      adviseOnSafeModePause(facts)?.remedy ?? `end the pause with ${batonCmdOnOne('resume')}`
     return `${end}, then run ${command}`
   }
   if (reportOf(from.controller) === undefined || valueOf(from.safeMode) !== '') return command
   return `${command}. The controller does this by itself after baton.zkfc.handover.after.ms, unless that is 0`
 }
 
-function adviseCatchUp({ election }: View, { id }: NameNodeFacts): string {
+function adviseCatchUp({ election }: NameserviceFacts, { id }: NameNodeFacts): string {
   const now =
     election === undefined
       ? `before a failover: ${hdfsCmd('dfsadmin', '-rollEdits')}, then wait for one dfs.ha.tail-edits.period`
@@ -369,10 +405,10 @@ function adviseCatchUp({ election }: View, { id }: NameNodeFacts): string {
   return `${now}. For a lasting remedy, `
 }
 
-function findLagging({ active, others }: View): readonly (CatchUp & { node: NameNodeFacts })[] {
-  const [from, second] = active
+function findLagging(facts: NameserviceFacts): readonly (CatchUp & { node: NameNodeFacts })[] {
+  const [from, second] = listActive(facts)
   if (from === undefined || second !== undefined) return []
-  return others.flatMap(node => {
+  return listPossibleStandbys(facts).flatMap(node => {
     const catchUp = valueOf(node.status) && estimateCatchUp(node, from)
     return catchUp?.isNotable ? [{ ...catchUp, node }] : []
   })

@@ -2,10 +2,18 @@
 import { batonCmdOnOne } from '@baton/hadoop/cluster-commands'
 import { maxOf } from '@baton/runtime'
 import { about } from '../../subjects.ts'
-import { joinIds, reportOf, valueOf } from '../../facts/answers.ts'
+import {
+  electionOf,
+  joinIds,
+  listActive,
+  listPossibleStandbys,
+  reportOf,
+  valueOf,
+} from '../../facts/answers.ts'
 import { commandForLog, stopCommands } from '../advice/commands.ts'
 import { adviseOnObserver } from './observers.ts'
 import { defineRules, delayMove } from './rule.ts'
+import { listCandidates } from '../takeover/candidates.ts'
 
 export const DANGER_RULES = defineRules([
   {
@@ -14,8 +22,9 @@ export const DANGER_RULES = defineRules([
     check: 'notice',
     stopsSwitchover: true,
     logs: 'controllers',
-    find: view => {
-      const { active, electionState: election, journalNodes } = view
+    find: facts => {
+      const { journalNodes } = facts
+      const active = listActive(facts)
       if (active.length < 2) return []
       // Of several active NameNodes, the one that became active last has the highest txid, because
       // it began a new edit log segment. The election lock does not identify that NameNode, because
@@ -23,12 +32,12 @@ export const DANGER_RULES = defineRules([
       const newest = maxOf(active.map(({ lastTxid }) => valueOf(lastTxid) ?? 0))
       const writing = active.filter(({ lastTxid }) => valueOf(lastTxid) === newest)
       const isPlain = journalNodes !== undefined && writing.length === 1
-      const kept = isPlain ? writing[0]?.id : election?.lock?.namenodeId
+      const kept = isPlain ? writing[0]?.id : electionOf(facts)?.lock?.namenodeId
       const stopped = active.filter(({ id }) => id !== kept)
       const isKnown = stopped.length < active.length
       const which = isKnown ? joinIds(stopped) : 'all but the one whose log shows new edits'
       const where = isKnown ? `on ${stopped.map(({ host }) => host).join(', ')}: ` : ''
-      const remedy = `${where}stop the NameNode process of ${which}${isKnown ? stopCommands(view, stopped) : ''}; when started again, it is a standby`
+      const remedy = `${where}stop the NameNode process of ${which}${isKnown ? stopCommands(facts, stopped) : ''}; when started again, it is a standby`
       const writes =
         journalNodes === undefined
           ? 'both may write, which damages the file system'
@@ -45,8 +54,8 @@ export const ROLE_RULES = defineRules([
     severity: 'error',
     check: 'error',
     stopsSwitchover: true,
-    find: ({ electionState }) =>
-      (electionState?.unreadableZnodes ?? []).map(znode => ({
+    find: facts =>
+      (electionOf(facts)?.unreadableZnodes ?? []).map(znode => ({
         ...about('znode', znode),
         why: "its data is not Hadoop's record of a NameNode, so a controller cannot tell which NameNode it has to fence",
         remedy: 'follow "A damaged znode" in deploy/runbook.md',
@@ -58,14 +67,15 @@ export const ROLE_RULES = defineRules([
     severity: 'error',
     check: 'notice',
     stopsSwitchover: true,
-    find: view => {
-      const [active, second] = view.active
-      if (view.others.length > 0 || active === undefined || second !== undefined) return []
+    find: facts => {
+      const [active, second] = listActive(facts)
+      if (listPossibleStandbys(facts).length > 0 || active === undefined || second !== undefined)
+        return []
       return [
         {
           ...about('namenode', active.id),
           why: 'all other NameNodes are observers, which never take over',
-          remedy: adviseOnObserver(view) ?? 'correct the other problems first',
+          remedy: adviseOnObserver(facts) ?? 'correct the other problems first',
           gist: 'all other NameNodes are observers',
         },
       ]
@@ -77,17 +87,17 @@ export const ROLE_RULES = defineRules([
     check: 'notice',
     stopsSwitchover: true,
     logs: 'controllers',
-    find: view => {
-      const { electionState: election, nameNodes } = view
-      const [active, second] = view.active
-      const owner = election?.lock?.namenodeId
+    find: facts => {
+      const { nameNodes } = facts
+      const [active, second] = listActive(facts)
+      const owner = electionOf(facts)?.lock?.namenodeId
       if (active === undefined || second !== undefined) return []
       if (owner === undefined || owner === active.id) return []
       const host = nameNodes.find(({ id }) => id === owner)?.host
       const look =
         host === undefined
           ? `read the log of the controller of ${owner}, which is no NameNode of this configuration`
-          : commandForLog(view, 'zkfc', [host])
+          : commandForLog(facts, 'zkfc', [host])
       const why = `the lock belongs to ${owner}, and ${active.id} is active: a failover is under way, or somebody forced the role by hand`
       const remedy = `check again in a few seconds. If nothing has changed: ${look}`
       return [
@@ -102,15 +112,15 @@ export const ROLE_RULES = defineRules([
     check: 'notice',
     stopsSwitchover: true,
     logs: 'controllers',
-    find: view => {
-      const { electionState: election, active, candidates } = view
+    find: facts => {
+      const election = electionOf(facts)
       if (election?.isFormatted !== true || election.lock !== undefined) return []
       if (election.unreadableZnodes?.length) return []
       // Report nothing if a controller is down, because another status rule reports that cause.
-      if (active.length !== 1 || candidates.length === 0) return []
+      if (listActive(facts).length !== 1 || listCandidates(facts).length === 0) return []
       const why = 'a controller is running, but none holds the lock or takes part in the election'
-      const hosts = view.nameNodes.map(({ host }) => host)
-      const remedy = `check the controllers' logs: ${commandForLog(view, 'zkfc', hosts)}`
+      const hosts = facts.nameNodes.map(({ host }) => host)
+      const remedy = `check the controllers' logs: ${commandForLog(facts, 'zkfc', hosts)}`
       return [{ ...about('zkfc'), why, remedy, gist: 'no controller holds the lock' }]
     },
   },
@@ -120,17 +130,18 @@ export const ROLE_RULES = defineRules([
     needsOwnElection: true,
     check: 'notice',
     stopsSwitchover: false,
-    find: view => {
-      const { electionState: election } = view
-      const [active, second] = view.active
+    find: facts => {
+      const election = electionOf(facts)
+      const [active, second] = listActive(facts)
       const holdsLock = election?.lock !== undefined && election.lock.namenodeId === active?.id
       if (active === undefined || second !== undefined || !holdsLock) return []
       const named = election.breadcrumb
       if (named === active.id || election.unreadableZnodes?.length) return []
       const what = named === undefined ? 'nobody' : named
       const why = `the znode ActiveBreadCrumb names ${what}, although ${active.id} is active. The next failover would not fence ${active.id}, so two NameNodes could be active`
-      const hasObstacle = view.candidates.length === 0 || (valueOf(active.safeMode) ?? '') !== ''
-      const remedy = `${delayMove(view, hasObstacle)}make the other NameNode active once, which corrects the znode: ${batonCmdOnOne('switchover')}`
+      const hasObstacle =
+        listCandidates(facts).length === 0 || (valueOf(active.safeMode) ?? '') !== ''
+      const remedy = `${delayMove(facts, hasObstacle)}make the other NameNode active once, which corrects the znode: ${batonCmdOnOne('switchover')}`
       const never = 'restart a working controller before the znode is corrected'
       const gist = `${what} would be fenced in place of ${active.id}`
       return [{ ...about('namenode', active.id), why, remedy, never, gist }]

@@ -1,7 +1,10 @@
 import type * as shared from '../../findings.ts'
 import type { About, Named } from '../../subjects.ts'
 import type { Reasoned } from '../evidence/reasons.ts'
-import type { View } from '../takeover/view.ts'
+import type { NameserviceFacts } from '../../facts/facts.ts'
+import { listCandidates } from '../takeover/candidates.ts'
+import { electionOf } from '../../facts/answers.ts'
+import { isJournalLost, isNewWriterRefused } from '../../spare/journal-majority.ts'
 
 /** What a rule returns. `locate` adds the nameservice and the host to its subjects. */
 export interface Found extends Omit<shared.Found, keyof Named>, About, Reasoned {
@@ -17,7 +20,7 @@ export type FindingOf<Name extends string> = shared.Finding<
   Name,
   Omit<Found, 'subjects' | 'reason'> & Named
 >
-type Rule<Name extends string> = shared.Rule<Name, View, Found> & RuleProperties
+type Rule<Name extends string> = shared.Rule<Name, NameserviceFacts, Found> & RuleProperties
 
 /** Checks the type of a rule, and keeps its name as a type, from which `RuleName` is made. */
 export function defineRule<Name extends string>(rule: Rule<Name>): Rule<Name> {
@@ -100,7 +103,7 @@ export interface RuleProperties {
   /** Selects the findings that prevent a failover, if not all of them do. */
   readonly preventsFailoverIf?: (found: Found) => boolean
   /** The verdict's words in place of "No standby can take over", if some failovers still work. */
-  readonly failoverRisk?: (view: View) => string | undefined
+  readonly failoverRisk?: (facts: NameserviceFacts) => string | undefined
   /** The words of the switchover's check of fencing, in place of "would fail". */
   readonly fencingSummary?: string
   /** Another fencing method would work, so the switchover's check of fencing ignores the problem. */
@@ -114,22 +117,22 @@ export interface RuleProperties {
 }
 
 /** A problem with one standby is an error only if no other standby can take over. */
-export function errorIfNoCandidate({ candidates }: View): shared.Severity {
-  return candidates.length === 0 ? 'error' : 'warning'
+export function errorIfNoCandidate(facts: NameserviceFacts): shared.Severity {
+  return listCandidates(facts).length === 0 ? 'error' : 'warning'
 }
 
 /** True if this host reaches no coordination server, or finds no parent znode there. */
-export function lacksElection({ election, electionState }: View): boolean {
-  return election?.kind === 'silent' || electionState?.isFormatted === false
+export function lacksElection(facts: NameserviceFacts): boolean {
+  return facts.election?.kind === 'silent' || electionOf(facts)?.isFormatted === false
 }
 
 /**
  * Returns the words that begin the advice to move the active role, if the move has to wait. That is
  * so without the JournalNodes or the election, or if the caller knows another obstacle.
  */
-export function delayMove(view: View, hasObstacle = false): string {
-  const { isJournalLost, isNewWriterRefused } = view
-  const mustWait = hasObstacle || lacksElection(view) || isJournalLost || isNewWriterRefused
+export function delayMove(facts: NameserviceFacts, hasObstacle = false): string {
+  const mustWait =
+    hasObstacle || lacksElection(facts) || isJournalLost(facts) || isNewWriterRefused(facts)
   return mustWait ? 'once the other problems are corrected: ' : ''
 }
 

@@ -25,11 +25,10 @@ const LEAVE = 'hdfs dfsadmin -fs hdfs://nn2:8020 -safemode leave'
 /** Returns the advice for the standby nn2. */
 function advise([message, more], [ofActive, moreOfActive] = ['']) {
   const [active, standby] = [
-    nameNode('nn1', ofActive, moreOfActive),
-    nameNode('nn2', message, more),
+    nameNode('nn1', ofActive, { status: answered({ state: 'active' }), ...moreOfActive }),
+    nameNode('nn2', message, { status: answered({ state: 'standby' }), ...more }),
   ]
-  const view = { nameNodes: [active, standby], active: [active], others: [standby] }
-  return adviseOnSafeMode(view, standby).remedy
+  return adviseOnSafeMode({ nameNodes: [active, standby] }, standby).remedy
 }
 
 test.each([

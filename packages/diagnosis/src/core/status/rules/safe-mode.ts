@@ -5,11 +5,10 @@
 import { classifySafeMode, findSafeModeNeed, hasUnreachableThreshold } from '@baton/hadoop'
 import { batonCmd, hdfsCmd } from '@baton/hadoop/cluster-commands'
 import { cmd } from '@baton/runtime'
-import { hostOf, valueOf } from '../../facts/answers.ts'
+import { hostOf, listActive, valueOf } from '../../facts/answers.ts'
 import { dfsadminOn, firewallOf } from '../advice/commands.ts'
-import type { NameNodeFacts } from '../../facts/facts.ts'
+import type { NameNodeFacts, NameserviceFacts } from '../../facts/facts.ts'
 import { runsInPods } from '../../facts/pod-names.ts'
-import type { View } from '../takeover/view.ts'
 import { adviseBeforeDataNodes, OLD_IMAGE_GUIDE } from './old-image.ts'
 import type { Found } from './rule.ts'
 
@@ -33,26 +32,28 @@ function deferTo({ id }: NameNodeFacts): Advice {
   return { remedy, reason: { kind: 'safeModeOfActive', id } }
 }
 
-export function adviseOnSafeMode(view: View, node: NameNodeFacts): Advice {
+export function adviseOnSafeMode(facts: NameserviceFacts, node: NameNodeFacts): Advice {
   const message = messageOf(node)
   const cause = classifySafeMode(message)
   if (cause === 'blocksFromFuture') return adviseOnNewerBlocks(node)
-  const guard = view.active.find(one => classifySafeMode(messageOf(one)) === 'blocksFromFuture')
+  const guard = listActive(facts).find(
+    one => classifySafeMode(messageOf(one)) === 'blocksFromFuture',
+  )
   if (guard !== undefined) return deferTo(guard)
-  if (cause === 'startup') return adviseOnStart(view, node)
+  if (cause === 'startup') return adviseOnStart(facts, node)
   if (hasUnreachableThreshold(message)) {
     const remedy = `${LASTS}, because dfs.namenode.safemode.threshold-pct is above 1. When it is no longer needed, correct that key, and run ${leave(node)}`
     return { remedy }
   }
   if (cause === 'permanent') {
     // The active NameNode comes first, because the safe mode of a standby protects only until then.
-    const inOrder = new Set([...view.active, ...view.nameNodes])
+    const inOrder = new Set([...listActive(facts), ...facts.nameNodes])
     const alike = [...inOrder].filter(one => messageOf(one) === message)
     const remedy = `${LASTS}, because somebody turned it on by hand. When it is no longer needed: ${alike.map(leave).join(', then ')}`
     return { remedy, reason: { kind: 'safeModeByHand', message } }
   }
   if (findSafeModeNeed(message) === 'space') return adviseOnFullDisk(node)
-  if (node.dataNodes?.heardCount === 0) return { remedy: adviseOnSilentDataNodes(view, node) }
+  if (node.dataNodes?.heardCount === 0) return { remedy: adviseOnSilentDataNodes(facts, node) }
   const remedy = `the web page of ${node.id} and its log name the cause. Then see "Safe mode does not end" in deploy/runbook.md`
   return { remedy }
 }
@@ -84,7 +85,7 @@ function adviseOnFullDisk(node: NameNodeFacts): Advice {
   }
 }
 
-function adviseOnStart(view: View, node: NameNodeFacts): Advice {
+function adviseOnStart(facts: NameserviceFacts, node: NameNodeFacts): Advice {
   const { dataNodes } = node
   const need = findSafeModeNeed(messageOf(node))
   if (need === undefined)
@@ -92,22 +93,22 @@ function adviseOnStart(view: View, node: NameNodeFacts): Advice {
       remedy: `wait: enough blocks are reported, and safe mode ends after dfs.namenode.safemode.extension. ${IF_IT_LASTS}`,
       reason: { kind: 'safeModeExtension' },
     }
-  const later = adviseBeforeDataNodes(view, node)
+  const later = adviseBeforeDataNodes(facts, node)
   if (later !== undefined) return { remedy: later }
   if (dataNodes?.heardCount === 0) {
-    const remedy = adviseOnSilentDataNodes(view, node)
-    return view.active.length > 0 ? { remedy } : { remedy, never: NEVER_WITHOUT_ACTIVE }
+    const remedy = adviseOnSilentDataNodes(facts, node)
+    return listActive(facts).length > 0 ? { remedy } : { remedy, never: NEVER_WITHOUT_ACTIVE }
   }
-  if (dataNodes !== undefined && view.nameNodes.some(one => heardBy(one) > heardBy(node)))
+  if (dataNodes !== undefined && facts.nameNodes.some(one => heardBy(one) > heardBy(node)))
     return {
-      remedy: `it hears fewer DataNodes than another NameNode. If it has just started, wait. Otherwise ${adviseConnection(view, node)}`,
+      remedy: `it hears fewer DataNodes than another NameNode. If it has just started, wait. Otherwise ${adviseConnection(facts, node)}`,
     }
   if (dataNodes?.unreportedCount !== undefined)
     return {
       remedy: `wait while the number of reported blocks grows: the report of ${dataNodesText(dataNodes.unreportedCount)} is still to come. ${IF_IT_LASTS}`,
       reason: { kind: 'pendingBlockReports', count: dataNodes.unreportedCount },
     }
-  const [active] = view.active.filter(one => one !== node)
+  const [active] = listActive(facts).filter(one => one !== node)
   if (active !== undefined && classifySafeMode(messageOf(active)) === 'startup')
     return deferTo(active)
   if (need === 'dataNodes') {
@@ -121,10 +122,10 @@ function adviseOnStart(view: View, node: NameNodeFacts): Advice {
     return {
       remedy: `wait for dfs.ha.log-roll.period and dfs.ha.tail-edits.period: ${active.id} misses no block, so ${node.id} lacks only edits or block reports. ${IF_IT_LASTS}`,
     }
-  return adviseOnMissingBlocks(view, node)
+  return adviseOnMissingBlocks(facts, node)
 }
 
-function adviseOnMissingBlocks({ active }: View, node: NameNodeFacts): Advice {
+function adviseOnMissingBlocks(facts: NameserviceFacts, node: NameNodeFacts): Advice {
   // The DataNodes of a large cluster are only counted, which does not show whether they have reported.
   const names = node.dataNodes?.heardNames
   const seen =
@@ -132,7 +133,8 @@ function adviseOnMissingBlocks({ active }: View, node: NameNodeFacts): Advice {
       ? 'wait only while the number of reported blocks grows. Otherwise blocks are missing'
       : `blocks are missing on the ${dataNodesText(names.length)} that it hears`
   // Only an active NameNode answers fsck.
-  const files = active.length > 0 ? ` ${hdfsCmd('fsck', '/')} lists the affected files.` : ''
+  const files =
+    listActive(facts).length > 0 ? ` ${hdfsCmd('fsck', '/')} lists the affected files.` : ''
   return {
     remedy:
       `${seen}, and ${LASTS} unless further DataNodes or disks report them. Start the DataNodes that are absent, and check that their disks are mounted.` +
@@ -143,11 +145,11 @@ function adviseOnMissingBlocks({ active }: View, node: NameNodeFacts): Advice {
 }
 
 /** Returns the advice for a NameNode that lacks heartbeats. Another that has them shows that DataNodes run. */
-export function adviseOnSilentDataNodes(view: View, node: NameNodeFacts): string {
-  const connect = adviseConnection(view, node)
-  if (heardBy(node) === 0 && view.nameNodes.some(one => heardBy(one) > 0))
+export function adviseOnSilentDataNodes(facts: NameserviceFacts, node: NameNodeFacts): string {
+  const connect = adviseConnection(facts, node)
+  if (heardBy(node) === 0 && facts.nameNodes.some(one => heardBy(one) > 0))
     return `if it has just started, wait. Otherwise ${connect}`
-  if (runsInPods(view))
+  if (runsInPods(facts))
     return `${cmd`kubectl get pods`} shows whether the DataNodes run. If they do, ${connect}`
   return (
     'on a worker, pgrep -f datanode.DataNode shows whether its DataNode runs. Without a unit, it does not return after a reboot.' +
@@ -156,7 +158,10 @@ export function adviseOnSilentDataNodes(view: View, node: NameNodeFacts): string
 }
 
 /** Returns the host of one DataNode that only other NameNodes hear. */
-function findUnheardWorker({ nameNodes }: View, { dataNodes }: NameNodeFacts): string | undefined {
+function findUnheardWorker(
+  { nameNodes }: NameserviceFacts,
+  { dataNodes }: NameNodeFacts,
+): string | undefined {
   if (dataNodes?.heardNames === undefined) return undefined
   const heard = new Set(dataNodes.heardNames)
   const name = nameNodes
@@ -165,12 +170,12 @@ function findUnheardWorker({ nameNodes }: View, { dataNodes }: NameNodeFacts): s
   return name && hostOf(name)
 }
 
-export function adviseConnection(view: View, node: NameNodeFacts): string {
+export function adviseConnection(facts: NameserviceFacts, node: NameNodeFacts): string {
   const { address, host } = node
-  const worker = findUnheardWorker(view, node) ?? 'a worker'
-  const quoted = runsInPods(view) ? '' : `. On ${worker}, ${batonCmd('status')} quotes that log`
+  const worker = findUnheardWorker(facts, node) ?? 'a worker'
+  const quoted = runsInPods(facts) ? '' : `. On ${worker}, ${batonCmd('status')} quotes that log`
   return (
-    `let the DataNodes connect to ${address}. The log of a DataNode tells the causes apart: for failed connections, check ${firewallOf(view, host)};` +
+    `let the DataNodes connect to ${address}. The log of a DataNode tells the causes apart: for failed connections, check ${firewallOf(facts, host)};` +
     ' for a refused registration, dfs.hosts and the cluster id; and if it never tries, the NameNode addresses in its hdfs-site.xml' +
     quoted
   )

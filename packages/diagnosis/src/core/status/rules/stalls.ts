@@ -2,8 +2,7 @@ import { describeStall, HEAP_ADVICE, type StallCause } from '@baton/hadoop'
 import { batonCmd } from '@baton/hadoop/cluster-commands'
 import { about } from '../../subjects.ts'
 import { reportOf } from '../../facts/answers.ts'
-import type { NameNodeFacts } from '../../facts/facts.ts'
-import type { View } from '../takeover/view.ts'
+import type { NameNodeFacts, NameserviceFacts } from '../../facts/facts.ts'
 import { defineRules } from './rule.ts'
 
 export const ADVICE_TO_DUMP = `run ${batonCmd('status', '--thread-dump')}, which names the place where the calls wait, and halts the NameNode for a moment`
@@ -11,7 +10,7 @@ export const ADVICE_TO_DUMP = `run ${batonCmd('status', '--thread-dump')}, which
 const SHALLOW_CAUSES: ReadonlySet<StallCause> = new Set(['unknown', 'namespaceLock', 'editLogSync'])
 
 /** True if `--thread-dump` would add evidence. Baton's controller takes its own dumps. */
-export function lacksDump({ mayDump }: View, { controller }: NameNodeFacts): boolean {
+export function lacksDump({ mayDump }: NameserviceFacts, { controller }: NameNodeFacts): boolean {
   return !mayDump && reportOf(controller)?.service === undefined
 }
 
@@ -22,12 +21,12 @@ export const STALL_RULES = defineRules([
     affectsOnlyClients: true,
     check: 'notice',
     stopsSwitchover: 'byOwnCheck',
-    find: view =>
-      view.nameNodes.flatMap(node => {
+    find: facts =>
+      facts.nameNodes.flatMap(node => {
         const stall = node.service?.stall
         if (!stall) return []
         const why = `it has ${describeStall(stall)}`
-        const needsDump = SHALLOW_CAUSES.has(stall.cause) && lacksDump(view, node)
+        const needsDump = SHALLOW_CAUSES.has(stall.cause) && lacksDump(facts, node)
         return {
           ...about('namenode', node.id),
           why,

@@ -5,50 +5,59 @@
  */
 import { batonCmd } from '@baton/hadoop/cluster-commands'
 import { about } from '../../subjects.ts'
-import { valueOf } from '../../facts/answers.ts'
+import {
+  electionOf,
+  isActive,
+  listActive,
+  listPossibleStandbys,
+  valueOf,
+} from '../../facts/answers.ts'
 import { commandOn } from '../advice/commands.ts'
-import type { NameNodeFacts } from '../../facts/facts.ts'
+import type { NameNodeFacts, NameserviceFacts } from '../../facts/facts.ts'
 import { takeoverBy } from '../../standing/readiness.ts'
-import type { View } from '../takeover/view.ts'
 import { defineRule, delayMove, type Found } from './rule.ts'
+import { listCandidates } from '../takeover/candidates.ts'
 
 const IS_OFF = 'automatic failover is on in the files of this host, but off in the running NameNode'
 
 export const STILL_MANUAL_RULE = defineRule({
   name: 'still-manual',
-  severity: view =>
-    view.candidates.length === 0 && view.others.some(node => isManual(view, node))
+  severity: facts =>
+    listCandidates(facts).length === 0 &&
+    listPossibleStandbys(facts).some(node => isManual(facts, node))
       ? 'error'
       : 'warning',
   check: 'error',
   stopsSwitchover: 'ifError',
-  find: view => [
-    ...view.nameNodes
-      .filter(node => !view.active.includes(node) && isManual(view, node))
-      .map(node => explainStandby(view, node)),
-    ...view.active.filter(node => isManual(view, node)).map(node => explainActive(view, node)),
+  find: facts => [
+    ...facts.nameNodes
+      .filter(node => !isActive(node) && isManual(facts, node))
+      .map(node => explainStandby(facts, node)),
+    ...listActive(facts)
+      .filter(node => isManual(facts, node))
+      .map(node => explainActive(facts, node)),
   ],
 })
 
 /** A controller also knows it from a refused call, if the web port cannot be read. */
-function isManual(view: View, node: NameNodeFacts): boolean {
-  const { obstacles = [] } = takeoverBy(node, view) ?? {}
+function isManual(facts: NameserviceFacts, node: NameNodeFacts): boolean {
+  const { obstacles = [] } = takeoverBy(node, facts) ?? {}
   return node.isManual === true || obstacles.some(({ kind }) => kind === 'manualFailover')
 }
 
-function adviseRestart(view: View, { host }: NameNodeFacts): string {
-  return `check that its files set dfs.ha.automatic-failover.enabled, and restart it ${commandOn(view, 'restart', 'namenode', host)}`
+function adviseRestart(facts: NameserviceFacts, { host }: NameNodeFacts): string {
+  return `check that its files set dfs.ha.automatic-failover.enabled, and restart it ${commandOn(facts, 'restart', 'namenode', host)}`
 }
 
 /**
  * Returns the active NameNode if it has manual failover and its controller does not hold the lock.
  * Hadoop's controller beside a standby would then fence it, or make a second NameNode active.
  */
-export function findUnguardedManual(view: View): NameNodeFacts | undefined {
-  return view.active.find(
+export function findUnguardedManual(facts: NameserviceFacts): NameNodeFacts | undefined {
+  return listActive(facts).find(
     node =>
       node.isManual &&
-      (hasHadoopController(node) || view.electionState?.lock?.namenodeId !== node.id),
+      (hasHadoopController(node) || electionOf(facts)?.lock?.namenodeId !== node.id),
   )
 }
 
@@ -57,8 +66,8 @@ function hasHadoopController({ controller }: NameNodeFacts): boolean {
   return controller !== undefined && !controller.denial && valueOf(controller.answer) === null
 }
 
-function explainStandby(view: View, node: NameNodeFacts): Found {
-  const first = findUnguardedManual(view)
+function explainStandby(facts: NameserviceFacts, node: NameNodeFacts): Found {
+  const first = findUnguardedManual(facts)
   const when =
     first === undefined
       ? ''
@@ -68,33 +77,33 @@ function explainStandby(view: View, node: NameNodeFacts): Found {
   return {
     ...about('namenode', node.id),
     why: `${IS_OFF}, so it refuses to become active for a controller`,
-    remedy: when + adviseRestart(view, node),
+    remedy: when + adviseRestart(facts, node),
     gist: `automatic failover is off in the running ${node.id}`,
   }
 }
 
-function explainActive(view: View, node: NameNodeFacts): Found {
+function explainActive(facts: NameserviceFacts, node: NameNodeFacts): Found {
   const { id } = node
-  const isUnguarded = findUnguardedManual(view) === node
+  const isUnguarded = findUnguardedManual(facts) === node
   return {
     ...about('namenode', id),
     why: `${IS_OFF}, so it refuses to step down for a controller, and no switchover is possible`,
-    remedy: adviseOnActive(view, node),
+    remedy: adviseOnActive(facts, node),
     ...(isUnguarded && {
       never: `run Hadoop's controller beside a standby now: it would fence ${id}`,
     }),
   }
 }
 
-function adviseOnActive(view: View, node: NameNodeFacts): string {
+function adviseOnActive(facts: NameserviceFacts, node: NameNodeFacts): string {
   const { id } = node
   if (hasHadoopController(node)) {
     return `Hadoop's controller cannot hold the lock for it. Stop the other controllers, and restart the standbys that have this problem. When a standby has left safe mode, stop ${id}, start the other controllers, and start ${id} again`
   }
-  const [next] = view.candidates
+  const [next] = listCandidates(facts)
   const isInSafeMode = (valueOf(node.safeMode) ?? '') !== ''
-  if (next === undefined || delayMove(view, isInSafeMode) !== '') {
+  if (next === undefined || delayMove(facts, isInSafeMode) !== '') {
     return `leave it running until the other problems are corrected, and then run ${batonCmd('status')} again`
   }
-  return `${adviseRestart(view, node)}. ${next.id} takes over when ${id} has exited`
+  return `${adviseRestart(facts, node)}. ${next.id} takes over when ${id} has exited`
 }

@@ -3,7 +3,7 @@ import { hdfsCmd, hdfsCmdAt } from '@baton/hadoop/cluster-commands'
 import { durationText } from '@baton/runtime'
 import { isCheckpointOverdue } from '@baton/zkfc'
 import { about } from '../../subjects.ts'
-import { valueOf } from '../../facts/answers.ts'
+import { listActive, valueOf } from '../../facts/answers.ts'
 import { dfsadminOn } from '../advice/commands.ts'
 import type { NameNodeFacts } from '../../facts/facts.ts'
 import { defineRules } from './rule.ts'
@@ -38,13 +38,13 @@ export const STORAGE_RULES = defineRules([
     severity: 'notice',
     check: 'notice',
     stopsSwitchover: false,
-    find: ({ active, atMs }) =>
-      active.flatMap(({ id, upgradeSinceMs }) =>
+    find: facts =>
+      listActive(facts).flatMap(({ id, upgradeSinceMs }) =>
         upgradeSinceMs === undefined
           ? []
           : {
               ...about('namenode', id),
-              why: `a rolling upgrade began ${durationText(Math.max(0, atMs - upgradeSinceMs))} ago. Until it is finalized, the DataNodes keep deleted blocks on their disks`,
+              why: `a rolling upgrade began ${durationText(Math.max(0, facts.atMs - upgradeSinceMs))} ago. Until it is finalized, the DataNodes keep deleted blocks on their disks`,
               remedy: `only when all daemons are upgraded, and you will not go back: ${hdfsCmd('dfsadmin', '-rollingUpgrade finalize')}`,
             },
       ),
@@ -55,8 +55,8 @@ export const STORAGE_RULES = defineRules([
     logs: 'standbys',
     check: 'notice',
     stopsSwitchover: false,
-    find: ({ active }) =>
-      active.flatMap(node => {
+    find: facts =>
+      listActive(facts).flatMap(node => {
         const { id, checkpoint } = node
         if (checkpoint === undefined || !isCheckpointOverdue(checkpoint)) return []
         const { ageMs, txnCount, periodMs } = checkpoint

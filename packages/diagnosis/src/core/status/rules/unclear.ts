@@ -4,7 +4,7 @@ import { batonCmdOnOne, withSudo } from '@baton/hadoop/cluster-commands'
 import { needsHost } from '@baton/zkfc'
 import { aboutFencing, about } from '../../subjects.ts'
 import { listDaemons } from '../evidence/daemons.ts'
-import { causeOf, collectProofs, isBusy, valueOf, whyNot } from '../../facts/answers.ts'
+import { causeOf, collectProofs, isBusy, listActive, valueOf, whyNot } from '../../facts/answers.ts'
 import { adviseStatusOn, firewallOf } from '../advice/commands.ts'
 import {
   describeDenials,
@@ -14,10 +14,10 @@ import {
   listDenials,
 } from '../evidence/denials.ts'
 import { findBlockedUploader } from '../evidence/evidence.ts'
-import type { Answer, NameNodeFacts } from '../../facts/facts.ts'
+import type { Answer, NameNodeFacts, NameserviceFacts } from '../../facts/facts.ts'
 import type { Reasoned } from '../evidence/reasons.ts'
-import type { View } from '../takeover/view.ts'
 import { defineRules } from './rule.ts'
+import { listCandidates } from '../takeover/candidates.ts'
 
 export const UNCLEAR_RULES = defineRules([
   {
@@ -39,15 +39,15 @@ export const UNCLEAR_RULES = defineRules([
   },
   {
     name: 'caller-denied',
-    severity: view => (isVerdictDenied(view) ? 'unclear' : 'notice'),
+    severity: facts => (isVerdictDenied(facts) ? 'unclear' : 'notice'),
     check: 'notice',
     stopsSwitchover: false,
     logs: 'none',
-    find: view => {
-      if (listDenials(view).length === 0) return []
-      const gist = isVerdictDenied(view) && { gist: 'this user may not check that' }
-      const why = describeDenials(view)
-      return [{ ...about('caller'), why, remedy: view.adviceOnRights, ...gist }]
+    find: facts => {
+      if (listDenials(facts).length === 0) return []
+      const gist = isVerdictDenied(facts) && { gist: 'this user may not check that' }
+      const why = describeDenials(facts)
+      return [{ ...about('caller'), why, remedy: facts.adviceOnRights, ...gist }]
     },
   },
   {
@@ -56,18 +56,18 @@ export const UNCLEAR_RULES = defineRules([
     severity: 'unclear',
     check: 'notice',
     stopsSwitchover: false,
-    find: view =>
-      view.election?.kind !== 'withheld' ||
-      view.misconfigured !== '' ||
-      isDenied(view, view.election)
+    find: facts =>
+      facts.election?.kind !== 'withheld' ||
+      facts.misconfigured !== '' ||
+      isDenied(facts, facts.election)
         ? []
         : [
             {
               ...about('server'),
-              why: `it does not say who holds the lock: ${view.election.why}`,
-              remedy: isSuperuser(view.nameNodes)
+              why: `it does not say who holds the lock: ${facts.election.why}`,
+              remedy: isSuperuser(facts.nameNodes)
                 ? 'give this host the login that the controllers use for the coordination service, such as ha.zookeeper.auth'
-                : view.adviceOnRights,
+                : facts.adviceOnRights,
               gist: 'the coordination service does not say who holds the lock',
             },
           ],
@@ -81,23 +81,23 @@ const QUESTIONS = [
 ] as const satisfies readonly (readonly [keyof NameNodeFacts, string])[]
 
 function adviseOnMissingAnswer(
-  view: View,
+  facts: NameserviceFacts,
   { id, host }: NameNodeFacts,
   answer: Answer<unknown>,
 ): string {
   const cause = causeOf(answer)
-  if (cause === 'denied') return view.adviceOnRights
+  if (cause === 'denied') return facts.adviceOnRights
   if (cause === 'webTls')
     return `this command cannot see its DataNodes and its lag: ${WEB_REFUSAL_ADVICE[cause]}`
   if (isWebRefusal(cause)) {
     return `this command cannot see its DataNodes and its lag. If the NameNodes' user may not read /jmx either, ${WEB_REFUSAL_ADVICE[cause]}`
   }
   if (cause !== 'noWeb')
-    return `check again. If this lasts, check ${firewallOf(view, host)}, and the log of ${id}`
-  const key = `dfs.namenode.http-address.${view.nameservice}.${id}`
-  const uploader = findBlockedUploader(view, id)
+    return `check again. If this lasts, check ${firewallOf(facts, host)}, and the log of ${id}`
+  const key = `dfs.namenode.http-address.${facts.nameservice}.${id}`
+  const uploader = findBlockedUploader(facts, id)
   const upload = uploader ? `, and ${uploader.id} needs that port to upload its checkpoints` : ''
-  return `this command cannot see its DataNodes and its lag${upload}. Set ${key} (or https-address) to its web port, because the default is that of Hadoop 3. If the key is right, check ${firewallOf(view, host)}`
+  return `this command cannot see its DataNodes and its lag${upload}. Set ${key} (or https-address) to its web port, because the default is that of Hadoop 3. If the key is right, check ${firewallOf(facts, host)}`
 }
 
 function withheld(questions: readonly string[], error: string): Reasoned {
@@ -111,22 +111,20 @@ export const NOTICE_RULES = defineRules([
     isAboutSetup: true,
     check: false,
     stopsSwitchover: false,
-    find: view =>
-      view.nameNodes
+    find: facts =>
+      facts.nameNodes
         .filter(
-          ({ id, status }) =>
-            status.kind === 'answered' &&
-            !isBusy({ status }) &&
-            !view.wrongAddresses.some(one => one.id === id),
+          ({ status, rightAddress }) =>
+            status.kind === 'answered' && !isBusy({ status }) && rightAddress === undefined,
         )
         .flatMap(node => {
           const missing = QUESTIONS.filter(
-            ([key]) => node[key].kind !== 'answered' && !isDenied(view, node[key]),
+            ([key]) => node[key].kind !== 'answered' && !isDenied(facts, node[key]),
           )
           const [first] = missing
           if (first === undefined) return []
           const why = whyNot(node[first[0]])
-          const remedy = adviseOnMissingAnswer(view, node, node[first[0]])
+          const remedy = adviseOnMissingAnswer(facts, node, node[first[0]])
           const names = missing.map(([, name]) => name).join(' and ')
           const cause = causeOf(node[first[0]])
           // The advice for other causes differs between the NameNodes.
@@ -149,29 +147,29 @@ export const NOTICE_RULES = defineRules([
     fencingSummary: 'configured, but not tested from here',
     check: false,
     stopsSwitchover: false,
-    find: view =>
-      view.active.flatMap(({ id, fencing: { mistakes, failures, methods, hadoop } }) => {
+    find: facts =>
+      listActive(facts).flatMap(({ id, fencing: { mistakes, failures, methods, hadoop } }) => {
         if (hadoop && valueOf(failures)?.length === 0 && methods.some(needsHost)) {
           const why =
             "Hadoop's controller has its own ssh client, which no rehearsal can try. At most the format of its keys was checked"
           const remedy = `on the host of ${id}, check that fuser is installed, and that authorized_keys has the key. Only a real failover proves more`
           return [{ ...aboutFencing(id), why, remedy }]
         }
-        const { nameNodes, adviceOnRights } = view
-        const other = [...view.candidates, ...nameNodes].find(node => node.id !== id)
+        const { nameNodes, adviceOnRights } = facts
+        const other = [...listCandidates(facts), ...nameNodes].find(node => node.id !== id)
         const isTried = failures.kind === 'answered' || collectProofs(nameNodes, id).length > 0
         // The finding about the denial has the same remedy.
-        const lacksRight = nameNodes.some(({ health }) => isDenied(view, health))
+        const lacksRight = nameNodes.some(({ health }) => isDenied(facts, health))
         if (isTried || lacksRight || mistakes.length > 0) return []
         const why = `the fencing methods have not been tested: ${failures.why}`
         const test = batonCmdOnOne('fence test')
-        const there = other && adviseStatusOn(view, other.host)
+        const there = other && adviseStatusOn(facts, other.host)
         const place = other && there === undefined ? 'this host' : 'the host of the standby'
         const remedy = !isSuperuser(nameNodes)
           ? `on ${place}: ${adviceOnRights}`
           : causeOf(failures) === 'wrongHost' && there !== undefined
             ? `${there}, which tests them from there`
-            : `run ${view.caller?.isOtherAccount ? withSudo('hdfs', test) : test} on ${place}: deploy/fencing.md`
+            : `run ${facts.caller?.isOtherAccount ? withSudo('hdfs', test) : test} on ${place}: deploy/fencing.md`
         return [{ ...aboutFencing(id), why, remedy }]
       }),
   },
@@ -181,9 +179,9 @@ export const NOTICE_RULES = defineRules([
     isAboutSetup: true,
     check: false,
     stopsSwitchover: false,
-    find: view =>
-      listDaemons(view).flatMap(({ subject, node, answer }) =>
-        node !== undefined || answer.kind !== 'withheld' || isDenied(view, answer)
+    find: facts =>
+      listDaemons(facts).flatMap(({ subject, node, answer }) =>
+        node !== undefined || answer.kind !== 'withheld' || isDenied(facts, answer)
           ? []
           : [
               {

@@ -11,13 +11,15 @@
  */
 import { fail, succeed, type Result } from '@baton/runtime'
 import { fencesNothing, needsHost, requiresOperator, type FencingProof } from '@baton/zkfc'
-import { collectProofs, reportOf } from '../../facts/answers.ts'
+import { collectProofs, electionOf, listActive, reportOf } from '../../facts/answers.ts'
 import { assumeLinks, findBlockedLinks } from '../evidence/blocked-links.ts'
 import type { NameNodeFacts, NameserviceFacts } from '../../facts/facts.ts'
 import { findLeaseFault } from '../evidence/lease-faults.ts'
 import { findRival, takeoverBy } from '../../standing/readiness.ts'
 import { judgeHostLoss } from './takeover-quorums.ts'
 import { estimateTakeover, secondsText } from './takeover-time.ts'
+import { isJournalLost, isNewWriterRefused } from '../../spare/journal-majority.ts'
+import { listCandidates } from './candidates.ts'
 
 export interface HostLoss {
   readonly outcome: 'covered' | 'unfenced' | 'perhaps' | 'nobody'
@@ -39,14 +41,26 @@ export interface HostLoss {
 const FAILS_AT_ONCE = /^shell\((?:(?:\/usr)?\/bin\/)?false\)/
 const BEST_FIRST: readonly HostLoss['outcome'][] = ['covered', 'perhaps', 'unfenced', 'nobody']
 
-/** Returns the best prediction for any candidate. By default, only fencing and the lease decide it. */
-export function predictHostLoss(
+/** Returns the best prediction for any candidate, or undefined if no failover is possible. */
+export function predictHostLoss(facts: NameserviceFacts): HostLoss | undefined {
+  return predictBest(facts, predictWithQuorums)
+}
+
+/** Like `predictHostLoss`, but only as far as fencing and the lease decide it. */
+export function predictByFencing(facts: NameserviceFacts): HostLoss | undefined {
+  return predictBest(facts, predictTakeover)
+}
+
+function predictBest(
   facts: NameserviceFacts,
-  [active, second]: readonly NameNodeFacts[],
-  candidates: readonly NameNodeFacts[],
-  predict = predictTakeover,
+  predict: typeof predictTakeover,
 ): HostLoss | undefined {
-  if (facts.election === undefined || active === undefined || second !== undefined) return undefined
+  const [active, second] = listActive(facts)
+  if (active === undefined || second !== undefined) return undefined
+  // No failover is possible without JournalNodes and ZooKeeper, so there is nothing to predict.
+  if (isJournalLost(facts) || isNewWriterRefused(facts) || electionOf(facts) === undefined)
+    return undefined
+  const candidates = listCandidates(facts)
   // Only the controllers know whether they have a lease.
   if ([active, ...candidates].some(({ controller }) => controller?.denial)) return undefined
   const all = candidates.map(candidate => predict(facts, active, candidate))
@@ -61,7 +75,7 @@ export function predictHostLoss(
 }
 
 /** Adds to the prediction by fencing whether the quorums that `standby` needs survive the loss. */
-export function predictWithQuorums(
+function predictWithQuorums(
   facts: NameserviceFacts,
   active: NameNodeFacts,
   standby: NameNodeFacts,

@@ -6,10 +6,11 @@ import { findObstacles, listAssumptions, type Obstacle } from '../../spare-text/
 import { mayServe, standingOfServers } from '../../standing/server.ts'
 import { standingOfNameNode } from '../../standing/name-node.ts'
 import { holds, tally } from '../../spare/tally.ts'
-import { allJournalNodes, allServers, isActive } from '../../facts/answers.ts'
+import { allJournalNodes, allServers, isActive, isStandby } from '../../facts/answers.ts'
 import type { CoordinationServerFacts, NameNodeFacts, NameserviceFacts } from '../../facts/facts.ts'
 import { refusesNewWriter } from '../../standing/journal-node.ts'
 import { podOf } from '../../facts/pod-names.ts'
+import { isNewWriterRefused } from '../../spare/journal-majority.ts'
 
 type IsHere = (daemon: Pick<NameNodeFacts, 'sharesHostWith'>) => boolean
 
@@ -19,10 +20,9 @@ export interface Hindrance {
 }
 
 /** Finds the standbys that could not take over, or might not, if only the active NameNode failed. */
-export function findHindered(
-  facts: NameserviceFacts,
-  standbys: readonly NameNodeFacts[],
-): ReadonlyMap<string, Hindrance> {
+export function findHindered(facts: NameserviceFacts): ReadonlyMap<string, Hindrance> {
+  // The loss of the configured JournalNodes has a finding of its own.
+  const standbys = isNewWriterRefused(facts) ? [] : facts.nameNodes.filter(isStandby)
   const cluster = toCluster(facts, () => false)
   const found = standbys.flatMap(({ id }) =>
     findObstacles(cluster, { purpose: 'takeover', parts: [], successor: id }).map(

@@ -7,10 +7,9 @@ import { runsInPods } from '../../facts/pod-names.ts'
 import { standingOfServers } from '../../standing/server.ts'
 import { allServers, reportOf, stateOf } from '../../facts/answers.ts'
 import type { Observation } from '../../facts/observation.ts'
-import { withoutForeignIds } from '../rules/foreign-election.ts'
 import { describeSplit } from '../rules/one-election.ts'
-import { buildView } from '../takeover/view.ts'
 import { findOwnLock, judgeReadiness } from './status.ts'
+import { reconcile } from '../evidence/reconcile.ts'
 
 /** `before` is from an observation that has just ended. A txid that has grown since then proves a write. */
 export function standingOfCluster(
@@ -34,32 +33,34 @@ export function standingOfCluster(
 }
 
 function standingOfNameservice(
-  facts: Observation['nameservices'][number],
+  answers: Observation['nameservices'][number],
   conf: Configuration,
   before: NameserviceStanding | undefined,
 ): NameserviceStanding {
-  const { nameservice: name, lists, addressesHere, journal, liveDataNodes } = facts
-  const view = buildView(withoutForeignIds(facts))
+  const { nameservice: name, lists, addressesHere, journal, liveDataNodes } = answers
+  const facts = reconcile(answers)
   const isHere = ({ address }: { readonly address: string }) => addressesHere.includes(address)
   const site = {
     startsAsObserver: conf.read(OBSERVER_KEYS.startsAsObserver),
     complete: commandCompleter(conf, name),
   }
-  const nameNodes = view.nameNodes.map((node, at) => {
-    const { isReady } = judgeReadiness(view, node)
-    const hasLock = findOwnLock(view, node) !== null
-    // The view may take the health from the controller, but a stop needs the NameNode's own answer.
-    const { health } = facts.nameNodes[at] ?? node
+  const nameNodes = facts.nameNodes.map((node, at) => {
+    const { isReady } = judgeReadiness(facts, node)
+    const hasLock = findOwnLock(facts, node) !== null
+    // `reconcile` may take the health from the controller, but a stop needs the NameNode's own answer.
+    const { health } = answers.nameNodes[at] ?? node
     return standingOfNameNode({ ...node, health }, { isHere: isHere(node), isReady, hasLock, site })
   })
-  const lease = reportOf(view.nameNodes.find(node => stateOf(node) === 'active')?.controller)?.lease
+  const lease = reportOf(
+    facts.nameNodes.find(node => stateOf(node) === 'active')?.controller,
+  )?.lease
   const leaseMs = lease?.marksProbes && lease.problem === '' ? lease.leaseMs : undefined
   const journalnode = journal
     ? standingOfJournalNodes({ ...journal, leaseMs }, before?.journalnode)
     : []
   const own = promoteKeys(conf, name, nameNodes[0]?.id ?? '')
   const isOnNfs = /^(?:file:)?\//.test(own.getTrimmed('dfs.namenode.shared.edits.dir') ?? '')
-  const server = standingOfServers(allServers(facts), isHere, describeSplit(view) !== undefined)
+  const server = standingOfServers(allServers(facts), isHere, describeSplit(facts) !== undefined)
   return {
     name,
     lists,

@@ -22,11 +22,13 @@ import type {
 } from '../../facts/facts.ts'
 import {
   causeOf,
-  pickBestProof,
   collectProofs,
+  electionOf,
   isBusy,
   isLate,
   isRefused,
+  listActive,
+  pickBestProof,
   valueOf,
   whyNot,
 } from '../../facts/answers.ts'
@@ -35,7 +37,7 @@ import { withAdverseFacts } from '../findings/adverse-facts.ts'
 import { markConsequences } from '../findings/consequences.ts'
 import { isDenied, listDenials } from '../evidence/denials.ts'
 import { collectFindings } from '../findings/findings.ts'
-import { predictHostLoss, predictWithQuorums, type HostLoss } from '../takeover/host-loss.ts'
+import { predictHostLoss, type HostLoss } from '../takeover/host-loss.ts'
 import { explainHosts } from '../findings/hosts.ts'
 import {
   countMissingEdits,
@@ -43,13 +45,12 @@ import {
   takeoverBy,
   whyNotReady,
 } from '../../standing/readiness.ts'
-import { withoutForeignIds } from '../rules/foreign-election.ts'
 import type { Finding } from '../rules/index.ts'
 import { putFaultsFirst } from '../findings/standing-advice.ts'
 import { describeStrayLock } from '../rules/one-election.ts'
-import { lacksServerQuorum } from '../takeover/takeover-quorums.ts'
+import { findHindered, lacksServerQuorum } from '../takeover/takeover-quorums.ts'
 import { decideVerdict, type Verdict } from './verdict.ts'
-import { buildView, type View } from '../takeover/view.ts'
+import { reconcile } from '../evidence/reconcile.ts'
 
 export interface NameserviceStatus {
   readonly nameservice: string
@@ -191,27 +192,29 @@ export interface JournalNodeStatus extends Silence {
   readonly hasWritten?: true
 }
 
-export function buildStatus(facts: NameserviceFacts): NameserviceStatus {
-  const view = buildView(withoutForeignIds(facts))
-  const findings = collectFindings(view)
-  const { verdict, allowsTakeover } = decideVerdict(view, findings)
-  const denied = listDenials(view).map(({ subject }) => subject)
+export function buildStatus(answers: NameserviceFacts): NameserviceStatus {
+  const facts = reconcile(answers)
+  const findings = collectFindings(facts)
+  const { verdict, allowsTakeover } = decideVerdict(facts, findings)
+  const denied = listDenials(facts).map(({ subject }) => subject)
   return {
     nameservice: facts.nameservice,
     atMs: facts.atMs,
     verdict,
-    findings: putFaultsFirst(markConsequences(view, explainHosts(view, findings))).map(one =>
-      withAdverseFacts(view, one),
+    findings: putFaultsFirst(markConsequences(facts, explainHosts(facts, findings))).map(one =>
+      withAdverseFacts(facts, one),
     ),
     hostLoss:
       allowsTakeover && !findings.some(({ rule }) => rule === 'not-one-ensemble')
-        ? hostLossStatus(view)
+        ? (predictHostLoss(facts) ?? null)
         : null,
     lastActive:
-      view.active.length > 0 || verdict.outcome === 'notReady' ? null : lastActiveStatus(view),
-    actions: listRecentActions(view.nameNodes),
-    namedNodes: view.electionState?.namedNodes ?? [],
-    nameNodes: view.nameNodes.map(node => nameNodeStatus(view, node)),
+      listActive(facts).length > 0 || verdict.outcome === 'notReady'
+        ? null
+        : lastActiveStatus(facts),
+    actions: listRecentActions(facts.nameNodes),
+    namedNodes: electionOf(facts)?.namedNodes ?? [],
+    nameNodes: facts.nameNodes.map(node => nameNodeStatus(facts, node)),
     coordinationServers: facts.coordinationServers.map(
       ({
         address,
@@ -231,13 +234,13 @@ export function buildStatus(facts: NameserviceFacts): NameserviceStatus {
           isDiskHung,
           ...(isReceivingSnapshot && { isReceivingSnapshot }),
           isLate: isLate(answer),
-          ...silenceField(view, answer),
+          ...silenceField(facts, answer),
         }
       },
     ),
     ...(denied.length > 0 && { denied }),
-    voterCount: view.electionState?.members?.voterCount,
-    ...(lacksServerQuorum(view, server => !isServing(server)) && { lacksServerQuorum: true }),
+    voterCount: electionOf(facts)?.members?.voterCount,
+    ...(lacksServerQuorum(facts, server => !isServing(server)) && { lacksServerQuorum: true }),
     journalNodes: (facts.journalNodes ?? []).map(
       ({ address, answer, software = UNKNOWN_SOFTWARE }) => {
         const { lastTxid, epoch, isBehind, faults = [] } = valueOf(answer) ?? NO_JOURNAL
@@ -250,21 +253,16 @@ export function buildStatus(facts: NameserviceFacts): NameserviceStatus {
           isBehind,
           faults,
           ...written,
-          ...silenceField(view, answer),
+          ...silenceField(facts, answer),
         }
       },
     ),
   }
 }
 
-function hostLossStatus(view: View): HostLoss | null {
-  if (view.hostLoss === undefined) return null
-  return predictHostLoss(view, view.active, view.candidates, predictWithQuorums) ?? null
-}
-
 const BOUNDS = { exact: '', least: 'at least ', most: 'at most ' } as const
 
-function lastActiveStatus({ lastActive, atMs }: View): LastActiveStatus | null {
+function lastActiveStatus({ lastActive, atMs }: NameserviceFacts): LastActiveStatus | null {
   if (lastActive === undefined) return null
   const duration = durationText(Math.max(0, atMs - lastActive.untilMs))
   return { ...lastActive, outage: `${BOUNDS[lastActive.precision]}${duration} so far` }
@@ -272,11 +270,11 @@ function lastActiveStatus({ lastActive, atMs }: View): LastActiveStatus | null {
 
 const NO_JOURNAL = { lastTxid: null, epoch: null, isBehind: null, faults: [] }
 
-function nameNodeStatus(view: View, node: NameNodeFacts): NameNodeStatus {
+function nameNodeStatus(facts: NameserviceFacts, node: NameNodeFacts): NameNodeStatus {
   const { id, address, status, health, safeMode, lastTxid, controller, dataNodes } = node
-  const [active, second] = view.active
-  const takeover = takeoverBy(node, view) ?? null
-  const { ofList, obstacle, isReady } = judgeReadiness(view, node)
+  const [active, second] = listActive(facts)
+  const takeover = takeoverBy(node, facts) ?? null
+  const { ofList, obstacle, isReady } = judgeReadiness(facts, node)
   return {
     id,
     address,
@@ -293,7 +291,7 @@ function nameNodeStatus(view: View, node: NameNodeFacts): NameNodeStatus {
       takeover && ofList
         ? { ...takeover, isPossible: false, obstacles: [...takeover.obstacles, ofList] }
         : takeover,
-    safeModeRisk: findRiskOfTakeover(node, view.nameNodes) ?? null,
+    safeModeRisk: findRiskOfTakeover(node, facts.nameNodes) ?? null,
     ...(node.differences && { differences: node.differences }),
     dataNodeCount: dataNodes?.heardCount ?? null,
     staleDataNodeCount: dataNodes ? dataNodes.liveCount - dataNodes.heardCount : null,
@@ -309,36 +307,39 @@ function nameNodeStatus(view: View, node: NameNodeFacts): NameNodeStatus {
             address: controller.address,
             software: controller.software ?? UNKNOWN_SOFTWARE,
             isAlive: controller.answer.kind === 'answered',
-            ...(isDenied(view, controller.denial) && { isDenied: true }),
+            ...(isDenied(facts, controller.denial) && { isDenied: true }),
             report: valueOf(controller.answer) ?? null,
-            lock: findOwnLock(view, node),
+            lock: findOwnLock(facts, node),
           },
-    fencing: fencingStatus(view, id),
-    fencingRuns: listFencingRuns(view.nameNodes, id),
-    ...silenceField(view, status),
+    fencing: fencingStatus(facts, id),
+    fencingRuns: listFencingRuns(facts.nameNodes, id),
+    ...silenceField(facts, status),
   }
 }
 
 /** `ofList` is the obstacle in the NameNode's own list of JournalNodes. */
 export function judgeReadiness(
-  view: View,
+  facts: NameserviceFacts,
   node: NameNodeFacts,
 ): Pick<NameNodeStatus, 'obstacle' | 'isReady'> & { readonly ofList: Obstacle | null } {
   const { state, readyToBecomeActive = null } = valueOf(node.status) ?? {}
-  const { isCertain, text = '' } = view.hindered.get(node.id) ?? {}
+  const { isCertain, text = '' } = findHindered(facts).get(node.id) ?? {}
   const ofList = isCertain ? ({ kind: 'journalNodes', text } as const) : null
-  const obstacle = whyNotReady(node, view) ?? ofList
+  const obstacle = whyNotReady(node, facts) ?? ofList
   const isUnfit = state === 'standby' && obstacle !== null
   return { ofList, obstacle, isReady: isUnfit ? false : readyToBecomeActive }
 }
 
-export function findOwnLock(view: View, { id }: NameNodeFacts): ControllerStatus['lock'] {
-  const lock = view.electionState?.lock
-  if (lock?.namenodeId !== id || describeStrayLock(view) !== undefined) return null
+export function findOwnLock(
+  facts: NameserviceFacts,
+  { id }: NameNodeFacts,
+): ControllerStatus['lock'] {
+  const lock = electionOf(facts)?.lock
+  if (lock?.namenodeId !== id || describeStrayLock(facts) !== undefined) return null
   return { session: lock.session, sinceMs: lock.sinceMs }
 }
 
-function fencingStatus({ nameNodes }: View, id: string): FencingStatus | null {
+function fencingStatus({ nameNodes }: NameserviceFacts, id: string): FencingStatus | null {
   const reported = collectProofs(nameNodes, id)
   const { tried = [] } = nameNodes.find(node => node.id === id)?.fencing ?? {}
   const proofs = reported.length > 0 ? reported : tried.map(one => ({ ...one, by: '' }))
@@ -370,8 +371,8 @@ function not(value: boolean | null): boolean | null {
   return value === null ? null : !value
 }
 
-function silenceField(view: View, answer: Answer<unknown>): Silence {
+function silenceField(facts: NameserviceFacts, answer: Answer<unknown>): Silence {
   if (answer.kind === 'answered') return {}
-  if (isDenied(view, answer)) return { silence: answer.why, isRefusing: true, isDenied: true }
+  if (isDenied(facts, answer)) return { silence: answer.why, isRefusing: true, isDenied: true }
   return { silence: whyNot(answer), ...(answer.kind === 'withheld' && { isRefusing: true }) }
 }

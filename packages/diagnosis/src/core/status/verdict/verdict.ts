@@ -2,7 +2,15 @@
 import { ageText } from '@baton/runtime'
 import { timeOfDay } from '@baton/zkfc'
 import type { Severity } from '../../findings.ts'
-import { isBusy, isDown, joinIds, ownReportOf, valueOf } from '../../facts/answers.ts'
+import {
+  isBusy,
+  isDown,
+  joinIds,
+  listActive,
+  listPossibleStandbys,
+  ownReportOf,
+  valueOf,
+} from '../../facts/answers.ts'
 import { isDenied } from '../evidence/denials.ts'
 import { preventsFailover } from '../findings/findings.ts'
 import {
@@ -12,7 +20,9 @@ import {
   takeoverBy,
 } from '../../standing/readiness.ts'
 import { ruleOf, type Finding } from '../rules/index.ts'
-import { isJournalUnsure, type View } from '../takeover/view.ts'
+import type { NameserviceFacts } from '../../facts/facts.ts'
+import { isJournalLost, isJournalUnsure } from '../../spare/journal-majority.ts'
+import { listCandidates } from '../takeover/candidates.ts'
 
 /**
  * `ready`: one NameNode is active, and another can take over. `notReady`: one is active, but it
@@ -61,11 +71,11 @@ interface Survival {
 }
 
 export function decideVerdict(
-  view: View,
+  facts: NameserviceFacts,
   findings: readonly Finding[],
 ): { readonly verdict: Verdict; readonly allowsTakeover: boolean } {
   const [worst] = findings
-  const [active, second] = view.active
+  const [active, second] = listActive(facts)
   const severity = worst?.severity ?? null
   const judged = (
     outcome: Outcome,
@@ -87,23 +97,25 @@ export function decideVerdict(
     return judged('notReady', [`${worst.about} runs without HA`], { text: 'It has no standby' })
   }
   if (second !== undefined) {
-    return judged('twoActive', ['TWO NameNodes are active', joinIds(view.active)])
+    return judged('twoActive', ['TWO NameNodes are active', joinIds(listActive(facts))])
   }
   if (active === undefined) {
-    return judged('noneActive', describeNoneActive(view, findings), { text: lastActiveText(view) })
+    return judged('noneActive', describeNoneActive(facts, findings), {
+      text: lastActiveText(facts),
+    })
   }
   const stall = active.service?.stall
   const problem = stall
     ? `, but has ${stall.symptom} for ${ageText(stall.durationMs)}`
-    : isJournalUnsure(view)
+    : isJournalUnsure(facts)
       ? ', but may be unable to write'
-      : describeWriteProblem(view)
+      : describeWriteProblem(facts)
   const serving: Serving = [`${active.id} is active${problem}`, stall?.why]
   const blocking = findings.filter(one => !ruleOf(one).affectsOnlyClients)
   const [mostSevere] = blocking
-  const [candidate] = view.candidates
+  const [candidate] = listCandidates(facts)
   const isBlocked = mostSevere?.severity === 'critical' || mostSevere?.severity === 'error'
-  const hidden = view.others.find(({ status }) => isDenied(view, status))
+  const hidden = listPossibleStandbys(facts).find(({ status }) => isDenied(facts, status))
   if (!isBlocked && candidate === undefined && hidden && mostSevere) {
     return judged(
       stall ? 'notReady' : 'cannotTell',
@@ -112,7 +124,7 @@ export function decideVerdict(
     )
   }
   if (isBlocked || candidate === undefined) {
-    return judged('notReady', serving, explainNoFailover(view, blocking))
+    return judged('notReady', serving, explainNoFailover(facts, blocking))
   }
   if (mostSevere?.severity === 'unclear') {
     return judged(
@@ -121,12 +133,12 @@ export function decideVerdict(
       unknownSurvival(candidate.id, mostSevere),
     )
   }
-  const takeover = takeoverBy(candidate, view)
+  const takeover = takeoverBy(candidate, facts)
   const unfenced = takeover?.obstacles.find(({ kind }) => kind === 'fencing')
   const risk = unfenced === undefined ? '' : `, but ${unfenced.text}`
   const doubt = describeDoubt(takeover)
   const caveat = doubt === undefined ? risk : ` (${doubt})${risk}`
-  const how = view.election === undefined ? ', by hand' : caveat
+  const how = facts.election === undefined ? ', by hand' : caveat
   // An error that is left means that the active NameNode cannot serve, though a failover would work.
   const outcome = severity === 'error' ? 'notReady' : 'ready'
   return judged(outcome, serving, {
@@ -137,7 +149,10 @@ export function decideVerdict(
 
 const REASONS_MAX = 3
 
-function describeNoneActive({ nameNodes }: View, findings: readonly Finding[]): Serving {
+function describeNoneActive(
+  { nameNodes }: NameserviceFacts,
+  findings: readonly Finding[],
+): Serving {
   const [worst] = findings
   if (worst?.rule === 'everything-down')
     return [
@@ -155,7 +170,7 @@ function describeNoneActive({ nameNodes }: View, findings: readonly Finding[]): 
     : [text, [...new Set(reasons)].slice(0, REASONS_MAX).join(', ')]
 }
 
-function lastActiveText({ lastActive, atMs }: View): string {
+function lastActiveText({ lastActive, atMs }: NameserviceFacts): string {
   if (lastActive === undefined) return ''
   const { namenodeId, untilMs, precision } = lastActive
   const [time, ageMs] = [timeOfDay(untilMs), atMs - untilMs]
@@ -172,15 +187,15 @@ function lastActiveText({ lastActive, atMs }: View): string {
  * Returns a clause that says why clients cannot write to the active NameNode. Returns an empty
  * string if they can write.
  */
-function describeWriteProblem(view: View): string {
-  const { active, isJournalLost } = view
-  if (isJournalLost) return ', but cannot write'
+function describeWriteProblem(facts: NameserviceFacts): string {
+  const active = listActive(facts)
+  if (isJournalLost(facts)) return ', but cannot write'
   const isStuck = active.some(one => ownReportOf(one)?.silence?.isProven === true)
   if (isStuck) return ', but hangs'
   const isReadOnly = active.some(({ safeMode }) => (valueOf(safeMode) ?? '') !== '')
   if (isReadOnly) return ' and in safe mode, so clients cannot write'
   if (active.some(isBusy)) return ', but busy'
-  const [lost] = active.flatMap(one => describeLostDataNodes(one, view) ?? [])
+  const [lost] = active.flatMap(one => describeLostDataNodes(one, facts) ?? [])
   return lost === undefined ? '' : `, but ${lost}`
 }
 
@@ -188,15 +203,15 @@ function describeWriteProblem(view: View): string {
  * Says why no failover is possible. The status rule with the most severe problem may have matched
  * several times, for example for two NameNodes that are down, so all its matches are listed.
  */
-function explainNoFailover(view: View, findings: readonly Finding[]): Survival {
-  const candidate = view.candidates[0]?.id
+function explainNoFailover(facts: NameserviceFacts, findings: readonly Finding[]): Survival {
+  const candidate = listCandidates(facts)[0]?.id
   const obstacles = findings.filter(preventsFailover)
   const [obstacle] = obstacles
   if (candidate !== undefined && obstacle === undefined) {
     const hangs = findings.some(({ rule }) => rule === 'active-hangs')
     const automatic = hangs ? 'is about to take over' : 'takes over when it exits'
     return {
-      text: `${candidate} ${view.election === undefined ? 'can take over, by hand' : automatic}`,
+      text: `${candidate} ${facts.election === undefined ? 'can take over, by hand' : automatic}`,
       allowsTakeover: true,
     }
   }
@@ -205,7 +220,7 @@ function explainNoFailover(view: View, findings: readonly Finding[]): Survival {
   const worst = [...obstacles, ...findings].find(({ gist }) => gist !== undefined)
   if (worst === undefined) return { text: 'No standby can take over' }
   const same = findings.filter(({ rule }) => rule === worst.rule).flatMap(({ gist = [] }) => gist)
-  const failoverRisk = ruleOf(worst).failoverRisk?.(view)
+  const failoverRisk = ruleOf(worst).failoverRisk?.(facts)
   const text = `${failoverRisk ?? 'No standby can take over'}: ${[...new Set(same)].join(', ')}`
   return { text, allowsTakeover: failoverRisk !== undefined }
 }
