@@ -23,7 +23,6 @@ export { inspectEnsemble } from './collector/servers/inspect-ensemble.ts'
 export type { Caller, LocalProcess, PortOwner } from './core/facts/facts.ts'
 export type { LocalPort } from './core/status/evidence/daemons.ts'
 export { observeCluster, type ObserveOptions } from './collector/observe-cluster.ts'
-export { standingOfCluster } from './core/status/verdict/cluster-standing.ts'
 export { askForOpenZnodes } from './collector/servers/open-znodes.ts'
 export {
   askServerSettings,

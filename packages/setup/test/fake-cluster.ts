@@ -1,5 +1,5 @@
 /** A healthy cluster of three hosts, of which the fake host is the first and has the standby. */
-import type { ClusterStanding, MemberStanding } from '@baton/diagnosis/spare'
+import type { Observation } from '@baton/diagnosis/spare'
 import { recognize } from '@baton/host/daemons/daemons'
 import { carryOut } from '../src/adopt/carry-out.ts'
 import type { Cluster, Identity, Lock, Trial } from '../src/adopt/cluster.ts'
@@ -8,6 +8,7 @@ import { planAdoption } from '../src/adopt/plan.ts'
 import { recordPath } from '../src/adopt/records.ts'
 import { surveyHost, type Request } from '../src/adopt/survey.ts'
 import { FakeHost, javaCommand } from './fake-host.ts'
+import { observed } from './observed.ts'
 import RECORDS_OF_070 from './records-of-0.7.0.json' with { type: 'json' }
 import { asPiped } from '../../runtime/test/as-piped.ts'
 
@@ -24,7 +25,7 @@ export class FakeCluster implements Cluster {
   tried: Partial<Trial> = {}
   locked: Lock | { failure: string } = { znodes: [] }
   /** The servers in `ha.zookeeper.quorum`, if they are not the ensemble of this host. */
-  quorum: readonly MemberStanding[] | undefined
+  quorum: readonly object[] | undefined
   isInterrupted = false
   #txid = 0
 
@@ -79,7 +80,7 @@ export class FakeCluster implements Cluster {
     )
   }
 
-  async view({ part }: Identity): Promise<ClusterStanding> {
+  async view({ part }: Identity): Promise<Observation> {
     const fault = (kind: string) =>
       this.daemons().some(one => one.startsWith(kind)) ? {} : { fault: 'is down' }
     const members = (name: string, kind: string) =>
@@ -90,7 +91,6 @@ export class FakeCluster implements Cluster {
       }))
     const nameNodes = [1, 2].map(number => ({
       ...{ id: `nn${number}`, address: `host${number}:1`, isHere: number === 1 },
-      ...{ isInSafeMode: false, isUpgrading: false, isUnsupervised: false },
       ...{ state: number === 1 ? 'standby' : 'active', ...(number === 1 && fault('namenode')) },
       controller: { isBaton: false, holdsLock: false, ...(number === 1 && fault('zkfc')) },
       ...this.changes[`nn${number}`],
@@ -100,7 +100,7 @@ export class FakeCluster implements Cluster {
       part === 'server'
         ? { nameNodes: [], server: servers }
         : { nameNodes, journalnode: members('jn', 'journalnode'), server: this.quorum ?? servers }
-    return { nameservices: [{ name: '', ...nameservice }], otherJournals: [] }
+    return { nameservices: [observed(nameservice)], otherJournals: [] }
   }
 
   trial = async () => ({

@@ -17,5 +17,5 @@ test('the view leaves out a second name of the same NameNodes', async () => {
   const args = [...options, 'adopt', '--probe', 'zkfc']
   const { stdout } = await runAt(site, site.hostOf('sales', 'nn2'), args, { stdin: ['view'] })
   const { nameservices } = JSON.parse(stdout.replace('ready', ''))
-  expect(nameservices.map(({ name }) => name)).toEqual(['sales', 'logs'])
+  expect(nameservices.map(({ nameservice }) => nameservice)).toEqual(['sales', 'logs'])
 })

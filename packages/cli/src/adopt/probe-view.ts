@@ -3,12 +3,12 @@ import { haveSameNameNodes } from '@baton/diagnosis/check'
 import { getNameServiceIds, NamenodeProtocol, type Configuration } from '@baton/hadoop'
 import { messageOf, parseAddress } from '@baton/runtime'
 import { readZooCfg, type ServerConfig } from '@baton/server'
-import type { ClusterStanding } from '@baton/diagnosis/spare'
+import type { Observation } from '@baton/diagnosis/spare'
 import { findOwnNameNodes } from '@baton/host/daemons/local-daemons'
 import type { Login } from '../shared/cluster/command-login.ts'
 import { ipcClients } from '../shared/cluster/ipc-clients.ts'
 import type { CliIo } from '../shared/io/cli-io.ts'
-import { queryStanding, queryStatuses, withWatches } from '../shared/cluster/watches.ts'
+import { queryCluster, queryStatuses, withWatches } from '../shared/cluster/watches.ts'
 
 const CALL_MS = 20_000
 
@@ -18,12 +18,8 @@ export function readServerConfig(io: CliIo, file: string): Promise<ServerConfig>
     .then(({ disk, exec }) => readZooCfg(disk, file, { environment: io.env, exec }))
 }
 
-export async function viewHdfs(
-  io: CliIo,
-  conf: Configuration,
-  login: Login,
-): Promise<ClusterStanding> {
-  const { nameservices, otherJournals } = await queryStanding(io, {
+export async function viewHdfs(io: CliIo, conf: Configuration, login: Login): Promise<Observation> {
+  const { nameservices, otherJournals } = await queryCluster(io, {
     conf,
     login,
     asksForUpgrade: true,
@@ -33,14 +29,19 @@ export async function viewHdfs(
   // A second name for the same NameNodes would pass for a second NameNode on this host.
   const ownName = conf.getTrimmed('dfs.nameservice.id') ?? ''
   const distinct = nameservices.filter(
-    ({ name }) => name === ownName || !haveSameNameNodes(conf, name, ownName),
+    ({ nameservice: name }) => name === ownName || !haveSameNameNodes(conf, name, ownName),
   )
-  const withOwn = distinct.map(({ name, nameNodes, ...quorums }) => ({
-    ...quorums,
-    name: isFederated ? name : '',
-    nameNodes: nameNodes.map(node => ({
+  const withOwn = distinct.map(facts => ({
+    ...facts,
+    nameservice: isFederated ? facts.nameservice : '',
+    // The remedies of an adoption are for a daemon's account on a host, and not for a person or a pod.
+    caller: undefined,
+    kubernetes: undefined,
+    nameNodes: facts.nameNodes.map(node => ({
       ...node,
-      isHere: own.some(one => one.nameserviceId === name && one.namenodeId === node.id),
+      isHere: own.some(
+        one => one.nameserviceId === facts.nameservice && one.namenodeId === node.id,
+      ),
     })),
   }))
   return { nameservices: withOwn, otherJournals }

@@ -28,7 +28,12 @@ export async function runProbe(given: Invocation): Promise<number> {
   }
   io.stdout('ready\n')
   for (let question = await io.readLine(); question; question = await io.readLine()) {
-    io.stdout(`${JSON.stringify(await answer(question))}\n`, 'raw')
+    io.stdout(`${toLine(await answer(question))}\n`, 'raw')
   }
   return EXIT.ok
+}
+
+/** `node:readline` also ends a line at two characters that `JSON.stringify` does not escape. */
+function toLine(answer: unknown): string {
+  return JSON.stringify(answer).replaceAll('\u2028', '\\u2028').replaceAll('\u2029', '\\u2029')
 }

@@ -2,14 +2,19 @@
  * `baton fence test --really`: fences a standby. The methods run in this process, with the rights of
  * its user. No daemon takes part, so nobody can request this over the network.
  */
-import { judgeTestFence, type FenceScope, type FenceVerdict } from '@baton/diagnosis/spare'
+import {
+  judgeTestFence,
+  standingOfJournalNodes,
+  type FenceScope,
+  type FenceVerdict,
+} from '@baton/diagnosis/spare'
 import { batonCmd } from '@baton/hadoop/cluster-commands'
 import { needsHost } from '@baton/zkfc'
 import { confirm, requireOffered } from '@baton/hadoop'
 import { formatAddress, NetworkError, sleep } from '@baton/runtime'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import { unlessInterrupted } from '../shared/io/cli-io.ts'
-import { queryStanding, queryStatuses, withWatches } from '../shared/cluster/watches.ts'
+import { queryCluster, queryStatuses, withWatches } from '../shared/cluster/watches.ts'
 import type { TestReport } from './test-report.ts'
 import type { Subject, TestSite } from './test-subjects.ts'
 
@@ -98,10 +103,10 @@ async function runMethods(
 async function judge(site: TestSite, subject: Subject): Promise<FenceVerdict> {
   const { target, from, address } = subject
   const options = { conf: site.conf, beside: formatAddress(address) }
-  let cluster = await queryStanding(site.io, options)
-  if (cluster.nameservices.some(({ journalnode }) => journalnode?.some(({ doubt }) => doubt))) {
+  let cluster = await queryCluster(site.io, options)
+  if (cluster.nameservices.flatMap(standingOfJournalNodes).some(({ doubt }) => doubt)) {
     await sleep(site.runtime.clock, EDIT_WITHIN_MS)
-    cluster = await queryStanding(site.io, { ...options, before: cluster })
+    cluster = await queryCluster(site.io, { ...options, before: cluster })
   }
   const verdict = judgeTestFence(cluster, target)
   if (!verdict.ok || from !== undefined) return verdict

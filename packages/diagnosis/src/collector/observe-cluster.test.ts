@@ -34,7 +34,7 @@ test.each([
 )
 
 test.each([
-  ['has opened no journal', [{}], { value: { journals: new Map() } }],
+  ['has opened no journal', [{}], { value: { journals: [] } }],
   ['publishes no metrics', [], { kind: 'withheld', why: expect.stringContaining('start_mbeans') }],
 ])("the collector recognizes that Hadoop's JournalNode %s", async (_, ofJvm, expected) => {
   const info = { name: 'Hadoop:service=JournalNode,name=JournalNodeInfo' }

@@ -1,12 +1,27 @@
 /** Fills an `Observation` for a command that stops a daemon or a host. It changes nothing. */
 import { DATANODE_KEYS, fetchDataNodeList, fetchText, nameNodeAttribute } from '@baton/hadoop'
-import { readBean, type WebEndpoint } from '@baton/hadoop'
+import {
+  commandCompleter,
+  OBSERVER_KEYS,
+  promoteKeys,
+  readBean,
+  type WebEndpoint,
+} from '@baton/hadoop'
 import { assert } from '@baton/runtime'
 import { hidesState } from '../core/standing/name-node.ts'
 import { peerAddressOf } from '../core/status/evidence/server-lists.ts'
 import { allJournalNodes, allServers, stateOf, valueOf } from '../core/facts/answers.ts'
-import type { NameNodeFacts, NameserviceFacts } from '../core/facts/facts.ts'
-import type { Observation, StopFacts } from '../core/facts/observation.ts'
+import type {
+  CoordinationServerFacts,
+  NameNodeFacts,
+  NameserviceFacts,
+} from '../core/facts/facts.ts'
+import {
+  txidOf,
+  type JournalReading,
+  type Observation,
+  type StopFacts,
+} from '../core/facts/observation.ts'
 import { askRollingUpgrade } from './name-nodes/ask-name-node.ts'
 import type { NameserviceWatch, StallQuery } from './nameservice-watch.ts'
 import { locate } from './hosts/shared-hosts.ts'
@@ -15,11 +30,14 @@ import { findOtherJournals } from './journal-nodes/other-journals.ts'
 import { readJournal, type JournalSource } from './journal-nodes/read-journal.ts'
 import { findSingleNameNodes } from './name-nodes/single-name-nodes.ts'
 import { reconcile } from '../core/status/evidence/reconcile.ts'
+import { describeObserver } from '../core/standing/observer-commands.ts'
 
 export interface ObserveOptions extends Omit<StopTools, 'web'> {
   readonly stalls?: StallQuery | undefined
   /** Also asks whether HDFS is being upgraded, which may wait for the NameNode's lock. */
   readonly asksForUpgrade?: boolean
+  /** An observation that has just ended. A txid that has grown since then proves a write. */
+  readonly before?: Observation | undefined
 }
 
 const STATE = nameNodeAttribute('NameNodeStatus', 'State')
@@ -55,34 +73,82 @@ export async function observeCluster(
 
 async function addStopFacts(
   tools: StopTools & ObserveOptions,
-  facts: NameserviceFacts,
+  answers: NameserviceFacts,
   journalId: string | undefined,
   webUrls: JournalSource['webUrls'],
-): Promise<NameserviceFacts & StopFacts> {
-  // A server is also known by the address in its own line.
-  const spellings = [
-    ...facts.nameNodes.map(({ address }) => [address] as const),
-    ...allServers(facts).map(one => [one.address, peerAddressOf(one) ?? one.address] as const),
-  ]
-  const { isHere } = await locate(tools, spellings.flat())
-  // `reconcile` also knows the state of a NameNode that stalls, or that these files misplace.
-  const seen = reconcile(facts).nameNodes
-  const ofWeb = await Promise.all(seen.map(node => askWebPort(tools, node)))
-  const active = seen.find((node, at) => stateOf({ ...node, ...ofWeb[at] }) === 'active')
-  const named = allJournalNodes(facts).map(called => ({ address: called.address, called }))
+): Promise<StopFacts> {
+  const facts = await markHost(tools, reconcile(answers))
+  const nameNodes = await Promise.all(
+    facts.nameNodes.map(async (node, at) => {
+      // `reconcile` may take the health from the controller, but a stop needs the NameNode's own answer.
+      const { health } = answers.nameNodes[at] ?? node
+      return addObserver(tools, facts, { ...node, ...(await askWebPort(tools, node)), health })
+    }),
+  )
+  const active = nameNodes.find(node => stateOf(node) === 'active')
+  const named = allJournalNodes(answers).map(called => ({ address: called.address, called }))
   const [journal, liveDataNodes] = await Promise.all([
     journalId === undefined
       ? undefined
       : readJournal(tools, { id: journalId, named, writerUrl: active?.webUrl, webUrls }),
     active && listDataNodes(tools, active),
   ])
+  const own = promoteKeys(tools.conf, facts.nameservice, nameNodes[0]?.id ?? '')
+  const isOnNfs = /^(?:file:)?\//.test(own.getTrimmed('dfs.namenode.shared.edits.dir') ?? '')
   return {
     ...facts,
-    nameNodes: facts.nameNodes.map((node, at) => ({ ...node, ...ofWeb[at] })),
-    addressesHere: spellings.filter(names => names.some(isHere)).map(([address]) => address),
-    journal,
+    nameNodes,
+    journal: journal && addEarlierTxids(tools, facts, journal),
+    lacksSharedEdits: journal === undefined && !isOnNfs,
     liveDataNodes,
   }
+}
+
+/** Sets `isHere` for the NameNodes and the coordination servers. */
+async function markHost(tools: StopTools, facts: NameserviceFacts): Promise<NameserviceFacts> {
+  // A server is also known by the address in its own line.
+  const spell = (server: CoordinationServerFacts) => [
+    server.address,
+    peerAddressOf(server) ?? server.address,
+  ]
+  const { isHere } = await locate(tools, [
+    ...facts.nameNodes.map(({ address }) => address),
+    ...allServers(facts).flatMap(spell),
+  ])
+  const mark = (servers: readonly CoordinationServerFacts[] = []) =>
+    servers.map(server => ({ ...server, isHere: spell(server).some(isHere) }))
+  return {
+    ...facts,
+    nameNodes: facts.nameNodes.map(node => ({ ...node, isHere: isHere(node.address) })),
+    coordinationServers: mark(facts.coordinationServers),
+    furtherServers: mark(facts.furtherServers),
+  }
+}
+
+function addObserver(
+  { conf }: StopTools,
+  { nameservice }: NameserviceFacts,
+  node: NameNodeFacts,
+): NameNodeFacts {
+  if (stateOf(node) !== 'observer') return node
+  const startsAsObserver = conf.read(OBSERVER_KEYS.startsAsObserver)
+  return {
+    ...node,
+    observer: describeObserver(node, startsAsObserver, commandCompleter(conf, nameservice)),
+  }
+}
+
+function addEarlierTxids(
+  { before }: ObserveOptions,
+  { nameservice }: NameserviceFacts,
+  journal: JournalReading,
+): JournalReading {
+  const earlier = before?.nameservices.find(one => one.nameservice === nameservice)?.journal?.seats
+  const seats = journal.seats.map(seat => {
+    const same = earlier?.find(({ address }) => address === seat.address)
+    return { ...seat, earlierTxid: same && txidOf(same) }
+  })
+  return { ...journal, seats }
 }
 
 async function askWebPort(

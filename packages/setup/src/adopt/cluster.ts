@@ -1,5 +1,5 @@
 /** What an adoption needs to know about the rest of the cluster. The command line implements it. */
-import type { ClusterStanding, MemberStanding } from '@baton/diagnosis/spare'
+import type { CoordinationServerFacts, Observation } from '@baton/diagnosis/spare'
 import type { Account, Variables } from '@baton/host/access/host-reader'
 import type { Host } from '../operations/host.ts'
 import type { Part } from './parts.ts'
@@ -51,7 +51,7 @@ export interface Cluster {
    * The name of a nameservice is empty if the site files have only one, because commands then need
    * none. A coordination server sees one nameservice without NameNodes.
    */
-  view(identity: Identity): Promise<ClusterStanding | Failed>
+  view(identity: Identity): Promise<Observation | Failed>
   /** Tries the start of Baton's daemon, without opening a port or changing a file. */
   trial(identity: Identity): Promise<Trial | Failed>
   /** Asks the active NameNodes to begin a new segment of the edit log. They may refuse. */
@@ -68,7 +68,9 @@ export interface Surroundings {
 }
 
 /** Returns the coordination servers that the daemon's files name. */
-export function listServers(view: ClusterStanding | Failed | undefined): readonly MemberStanding[] {
+export function listServers(
+  view: Observation | Failed | undefined,
+): readonly CoordinationServerFacts[] {
   if (view === undefined || 'failure' in view) return []
-  return view.nameservices[0]?.server?.filter(({ isUnlisted }) => !isUnlisted) ?? []
+  return view.nameservices[0]?.coordinationServers ?? []
 }

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest'
 import { asPiped } from '../../../runtime/test/as-piped.ts'
 import { FakeCluster } from '../../test/fake-cluster.ts'
 import { javaCommand } from '../../test/fake-host.ts'
+import { observed } from '../../test/observed.ts'
 import { makeOverview } from './overview.ts'
 
 const SWITCHOVER = '"sudo -u hadoop baton --conf /etc/hadoop switchover'
@@ -20,15 +21,15 @@ function federate(cluster: FakeCluster, pairs: Record<string, number[]>, done: n
         cluster.changes[name + host] = { isBaton: done.includes(host) }
     const view = await single(identity)
     if (identity.part === 'server') return view
-    const nameservices = Object.entries(pairs).map(([name, hosts], port) => ({
-      ...view.nameservices[0],
-      name,
-      nameNodes: hosts.map((host, at) => ({
+    const { journal, coordinationServers } = view.nameservices[0]
+    const nameservices = Object.entries(pairs).map(([name, hosts], port) => {
+      const nameNodes = hosts.map((host, at) => ({
         ...{ id: `nn${at + 1}`, address: `host${host}:${port}`, isHere: host === 1 },
         state: at === 0 ? 'active' : 'standby',
         controller: { isBaton: done.includes(host), holdsLock: at === 0 },
-      })),
-    }))
+      }))
+      return { ...observed({ name, nameNodes }), journal, coordinationServers }
+    })
     return { ...view, nameservices }
   }
   return cluster

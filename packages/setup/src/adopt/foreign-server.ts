@@ -1,5 +1,5 @@
 /** Tells the coordination server of HDFS from a ZooKeeper that another application runs on this host. */
-import type { ClusterStanding, MemberStanding } from '@baton/diagnosis/spare'
+import type { CoordinationServerFacts, Observation } from '@baton/diagnosis/spare'
 import type { Daemon } from '@baton/host/daemons/daemons'
 import type { Host } from '../operations/host.ts'
 import { listServers, type Cluster, type Failed } from './cluster.ts'
@@ -7,8 +7,8 @@ import { identityOf } from './identity.ts'
 
 /** Returns undefined if one of the two views names no servers. */
 function namesServer(
-  hdfs: ClusterStanding | Failed | undefined,
-  ensemble: ClusterStanding | Failed | undefined,
+  hdfs: Observation | Failed | undefined,
+  ensemble: Observation | Failed | undefined,
 ): boolean | undefined {
   const [named, members] = [listServers(hdfs), listServers(ensemble)]
   if (named.length === 0 || members.length === 0) return undefined
@@ -39,6 +39,6 @@ export async function whyForeign(
   return root.znodes.includes('hadoop-ha') ? undefined : 'it has no znode /hadoop-ha'
 }
 
-function localPorts(members: readonly MemberStanding[]): readonly string[] {
+function localPorts(members: readonly CoordinationServerFacts[]): readonly string[] {
   return members.filter(({ isHere }) => isHere).map(({ address }) => address.replace(/^.*:/, ''))
 }

@@ -1,7 +1,14 @@
 /** Names the cluster's next step of an adoption or of the way back. */
 import { batonCmd } from '@baton/hadoop/cluster-commands'
 import { cmd, shellWord } from '@baton/runtime'
-import type { ClusterStanding, MemberStanding, NameserviceStanding } from '@baton/diagnosis/spare'
+import { listActive, reportOf, seatsOf, valueOf } from '@baton/diagnosis/spare'
+import type {
+  ControllerFacts,
+  CoordinationServerFacts,
+  JournalSeat,
+  Observation,
+  StopFacts,
+} from '@baton/diagnosis/spare'
 import type { Daemon } from '@baton/host/daemons/daemons'
 import { BY_HAND, sectionForSeveral } from './by-hand.ts'
 import { listServers } from './cluster.ts'
@@ -15,36 +22,63 @@ export interface Progress {
   readonly refused: readonly Part[]
 }
 
-type DaemonLocation = Pick<MemberStanding, 'address' | 'isHere' | 'isBaton'> & {
-  readonly part: Part
+interface Located {
+  readonly address: string
+  readonly isHere?: boolean | undefined
 }
 
-const hostOf = ({ address }: Pick<MemberStanding, 'address'>): string =>
-  address.replace(/:\d+$/, '')
+interface DaemonLocation extends Located {
+  readonly part: Part
+  /** Undefined if the daemon runs, but hides its software from the caller. */
+  readonly isBaton: boolean | undefined
+}
 
-function otherHostsOf(
-  daemons: readonly Pick<MemberStanding, 'address' | 'isHere'>[],
-): readonly string[] {
+const hostOf = ({ address }: Located): string => address.replace(/:\d+$/, '')
+
+function otherHostsOf(daemons: readonly Located[]): readonly string[] {
   return [...new Set(daemons.filter(({ isHere }) => !isHere).map(hostOf))]
 }
 
 /** Lists the cluster's controllers, JournalNodes and coordination servers. */
-function partsOf(view: ClusterStanding): readonly DaemonLocation[] {
+function partsOf(view: Observation): readonly DaemonLocation[] {
   const controllers = view.nameservices
     .flatMap(nameservice => nameservice.nameNodes)
     .flatMap(({ address, isHere, controller }): DaemonLocation | readonly [] =>
-      controller ? { part: 'zkfc', address, isHere, isBaton: controller.isBaton } : [],
+      controller ? { part: 'zkfc', address, isHere, isBaton: isBatonController(controller) } : [],
     )
-  const journalNodes = view.nameservices.flatMap(({ journalnode = [] }) => journalnode)
+  const journalNodes = view.nameservices.flatMap(seatsOf)
   return [
     ...controllers,
-    ...journalNodes.map((one): DaemonLocation => ({ ...one, part: 'journalnode' })),
-    ...listServers(view).map((one): DaemonLocation => ({ ...one, part: 'server' })),
+    ...journalNodes.map((one): DaemonLocation => ({
+      ...one,
+      part: 'journalnode',
+      isBaton: isBatonJournalNode(one),
+    })),
+    ...listServers(view).map((one): DaemonLocation => ({
+      ...one,
+      part: 'server',
+      isBaton: isBatonServer(one),
+    })),
   ]
 }
 
+function isBatonController({ answer, software }: ControllerFacts): boolean | undefined {
+  const isHidden = answer.kind === 'answered' && !software?.implementation
+  return isHidden ? undefined : software?.implementation === 'baton'
+}
+
+function isBatonJournalNode({ called, metrics }: JournalSeat): boolean | undefined {
+  const software = valueOf(metrics)?.software ?? called?.software
+  const isHidden = called?.answer.kind === 'withheld' && !software?.implementation
+  return isHidden ? undefined : software?.implementation === 'baton'
+}
+
+function isBatonServer({ answer, software }: CoordinationServerFacts): boolean | undefined {
+  return answer.kind === 'withheld' ? undefined : software?.implementation === 'baton'
+}
+
 /** A daemon that hides its software counts neither as done nor as left. */
-export function nextStep(view: ClusterStanding, asker: Daemon, progress: Progress): string {
+export function nextStep(view: Observation, asker: Daemon, progress: Progress): string {
   const step = findHostStep(view, asker, progress)
   if (step !== undefined) return step
   const unknown = otherHostsOf(partsOf(view).filter(({ isBaton }) => isBaton === undefined))
@@ -70,11 +104,7 @@ function describeSeveral(host: string, part: Part): string {
 }
 
 /** The hosts without an active NameNode come first, and this host before the others. */
-function findHostStep(
-  view: ClusterStanding,
-  asker: Daemon,
-  progress: Progress,
-): string | undefined {
+function findHostStep(view: Observation, asker: Daemon, progress: Progress): string | undefined {
   const { isUndo, undone, refused } = progress
   const left = listRemainingDaemons(view, isUndo)
   const leftHere = left.filter(({ isHere }) => isHere).map(({ part }) => part)
@@ -95,7 +125,7 @@ function findHostStep(
   const command = runAdopt('all', isUndo)
   if (isWorkHere && activeHere.length === 0) return `On this host, ${command}`
 
-  const activeOn = (host: string): readonly NameserviceStanding[] =>
+  const activeOn = (host: string): readonly StopFacts[] =>
     view.nameservices.filter(nameservice =>
       listActive(nameservice).some(one => hostOf(one) === host),
     )
@@ -120,23 +150,19 @@ function findHostStep(
 }
 
 function listRemainingDaemons(
-  view: ClusterStanding,
+  view: Observation,
   isUndo: boolean,
 ): readonly Omit<DaemonLocation, 'isBaton'>[] {
   const unsupervised = view.nameservices
     .flatMap(nameservice => nameservice.nameNodes)
-    .filter(({ isUnsupervised }) => isUnsupervised && !isUndo)
+    .filter(({ controller }) => reportOf(controller)?.isUnsupervised && !isUndo)
     .map(({ address, isHere }) => ({ part: 'namenode' as const, address, isHere }))
   return [...unsupervised, ...partsOf(view).filter(({ isBaton }) => isBaton === isUndo)]
 }
 
-function listActive({ nameNodes }: NameserviceStanding): NameserviceStanding['nameNodes'] {
-  return nameNodes.filter(({ state }) => state === 'active')
-}
-
 /** Returns a part of which another host has several daemons. */
-function findSeveral(view: ClusterStanding, host: string): Part | undefined {
-  const hasSeveral = (daemons: readonly Pick<MemberStanding, 'address'>[]): boolean =>
+function findSeveral(view: Observation, host: string): Part | undefined {
+  const hasSeveral = (daemons: readonly Located[]): boolean =>
     new Set(daemons.filter(one => hostOf(one) === host).map(({ address }) => address)).size > 1
   if (hasSeveral(view.nameservices.flatMap(nameservice => nameservice.nameNodes))) return 'namenode'
   return (['journalnode', 'server'] as const).find(part =>
@@ -144,14 +170,14 @@ function findSeveral(view: ClusterStanding, host: string): Part | undefined {
   )
 }
 
-function switchoverCommand({ name }: NameserviceStanding, { user, conf }: Daemon): string {
+function switchoverCommand({ nameservice: name }: StopFacts, { user, conf }: Daemon): string {
   const selection = name === '' ? '' : ` -ns ${shellWord(name)}`
   return cmd`sudo -u ${shellWord(user)} baton --conf ${shellWord(conf)} switchover${selection}`
 }
 
 const START_AGENT = `So that applications leave a lost NameNode host at once, run ${cmd`sudo systemctl enable --now baton-client-agent`} on their hosts, or on the Routers' hosts if they use Routers: see deploy/clients.md.`
 
-function describeEnd(view: ClusterStanding, { isUndo }: Progress): string {
+function describeEnd(view: Observation, { isUndo }: Progress): string {
   const seesHdfs = view.nameservices.some(({ nameNodes }) => nameNodes.length > 0)
   const parts = 'controllers, JournalNodes and coordination servers'
   if (!isUndo) {

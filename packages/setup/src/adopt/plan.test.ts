@@ -27,11 +27,11 @@ test.each<[string, (cluster: FakeCluster) => unknown]>([
   ['nn1 is an observer', ({ changes }) => (changes.nn1 = { state: 'observer', observer: {} })],
   ['No NameNode says that it is active', ({ changes }) => (changes.nn2 = { state: 'standby' })],
   [
-    'JournalNode, the others would be no majority of 3: host3:1 is down',
+    'JournalNode, the others would be no majority of 3: host3:1 does not report its state',
     ({ changes }) => (changes.jn3 = DOWN),
   ],
   [
-    'server, the others would be no majority of 3: host2:1 is down',
+    'server, the others would be no majority of 3: host2:1 does not report its state',
     ({ changes }) => (changes.zk2 = DOWN),
   ],
   [
@@ -341,8 +341,8 @@ test.each([false, true])(
     const cluster = new FakeCluster()
     const { host, changes } = cluster
     if (isUndo) await cluster.adopt()
-    changes.jn2 = { fault: 'has taken no edit', isJoining: true }
-    expect(await reasons(cluster, { isUndo })).toEqual([expect.stringContaining('taken no edit')])
+    changes.jn2 = { isJoining: true }
+    expect(await reasons(cluster, { isUndo })).toEqual([expect.stringContaining('was restarted')])
 
     const cachedUntilMs = host.nowMs + 10_000
     host.sleep = async ms => {

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { observed } from '../../test/observed.ts'
 import { hasAnswered, mayBeNeeded, reasonsNotToStop, whyNotReady } from './quorum.ts'
 
 const HERE = { address: 'h1', isHere: true, isVoter: true }
@@ -16,7 +17,7 @@ const group = (members, nameNodes = [STANDBY, ACTIVE]) => ({
   server: members,
   nameNodes,
 })
-const view = (...nameservices) => ({ nameservices, otherJournals: [] })
+const view = (...nameservices) => ({ nameservices: nameservices.map(observed), otherJournals: [] })
 const quorum = (...members) => view(group(members))
 const pair = (...nameNodes) => view(group([], nameNodes))
 
@@ -80,7 +81,9 @@ test('a new daemon does not count while the view fails, omits it, or shows its f
   const edits = { first: quorum({ ...HERE, lastTxid: 1 }), segmentCount: 1 }
   const why = seen => whyNotReady('journalnode', seen, edits)
   expect(why(quorum({ ...HERE, lastTxid: 2 }))).toBeUndefined()
-  expect(why(quorum({ ...HERE, lastTxid: 2, fault: 'lags' }))).toBe('it lags')
+  expect(why(quorum({ ...HERE, lastTxid: 2, fault: 'lags' }))).toBe(
+    'it does not report its state (lags)',
+  )
   expect(why(quorum(UP))).toBe('its files do not name this host')
   expect(why(FAILED)).toBe(FAILED.failure)
 })

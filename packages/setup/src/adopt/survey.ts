@@ -1,6 +1,6 @@
 /** Collects what a plan needs to know. Nothing here changes the host. */
 import { dirname } from 'node:path'
-import type { ClusterStanding } from '@baton/diagnosis/spare'
+import { standingInJournal, standingOfJournalNodes, type Observation } from '@baton/diagnosis/spare'
 import { findDaemons, type Daemon } from '@baton/host/daemons/daemons'
 import type { Obstacle } from '@baton/host/access/obstacle'
 import { sideEffectsOf } from '@baton/host/daemons/side-effects'
@@ -54,7 +54,7 @@ export interface PartFacts {
   /** What the operations on a host would refuse in an undo or an update. */
   readonly obstacles?: readonly Obstacle[]
   readonly trial?: Trial | Failed
-  readonly view?: ClusterStanding | Failed
+  readonly view?: Observation | Failed
 }
 
 export interface HostSurvey {
@@ -164,7 +164,7 @@ async function readSettledView(
   { host, cluster }: Pick<Surroundings, 'host' | 'cluster'>,
   part: Part,
   asker: Identity,
-): Promise<ClusterStanding | Failed> {
+): Promise<Observation | Failed> {
   const untilMs = host.now() + CATCH_UP_MS
   for (;;) {
     const isLast = host.now() >= untilMs
@@ -174,11 +174,11 @@ async function readSettledView(
   }
 }
 
-function lacksJoiningMember(view: ClusterStanding | Failed): boolean {
+function lacksJoiningMember(view: Observation | Failed): boolean {
   if ('failure' in view) return false
   const members = [
-    ...view.nameservices.flatMap(one => one.journalnode ?? []),
-    ...view.otherJournals.flatMap(one => one.members),
+    ...view.nameservices.flatMap(standingOfJournalNodes),
+    ...view.otherJournals.flatMap(standingInJournal),
   ]
   return (
     members.some(({ isHere, isJoining, fault }) => !isHere && isJoining && fault !== undefined) &&

@@ -1,5 +1,5 @@
 /** The two waits of a step: until the cluster can do without a daemon, and until a daemon is ready. */
-import type { ClusterStanding } from '@baton/diagnosis/spare'
+import type { Observation } from '@baton/diagnosis/spare'
 import { openFilesOf, processesOf } from '@baton/host/daemons/daemons'
 import type { HostProcess } from '@baton/host/access/host-reader'
 import { unitOf } from '@baton/host/units/systemd'
@@ -90,7 +90,7 @@ export async function awaitReady(
   const restarts = unit === undefined ? 0 : (await unitOf(host, unit)).restarts
   let [saidMs, rollAtMs, rollCount] = [-Infinity, 0, 0]
   let pid: number | undefined
-  let first: ClusterStanding | undefined
+  let first: Observation | undefined
   for (;;) {
     const view = await cluster.view(asker)
     const [running] = await processesOf(host, part)

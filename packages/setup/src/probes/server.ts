@@ -1,14 +1,11 @@
 /** Finds out what an adoption must know about a coordination server and its ensemble. */
-import type { ClusterStanding } from '@baton/diagnosis/spare'
+import type { Observation } from '@baton/diagnosis/spare'
 import { inspectEnsemble } from '@baton/diagnosis/status'
 import type { Runtime } from '@baton/runtime'
 import { isWildcard, secureClientAddress, type ServerConfig } from '@baton/server'
 import type { Trial } from '../adopt/cluster.ts'
 
-export async function viewEnsemble(
-  runtime: Runtime,
-  config: ServerConfig,
-): Promise<ClusterStanding> {
+export async function viewEnsemble(runtime: Runtime, config: ServerConfig): Promise<Observation> {
   const { quorum, clientAddress } = config
   const inLines = [...(quorum?.verifier.servers.values() ?? [])].map(server => {
     const isHere = server.sid === quorum?.myId

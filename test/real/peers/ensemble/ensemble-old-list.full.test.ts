@@ -3,6 +3,7 @@ import { findObstacles } from '@baton/diagnosis/spare'
 import { inspectEnsemble } from '@baton/diagnosis/status'
 import { createNodeRuntime } from '@baton/runtime/node'
 import { expect, onTestFinished, test } from 'vitest'
+import { nn1 } from '../../../../packages/diagnosis/test/status-fixtures.ts'
 import { Teardown } from '../../../support/child.ts'
 import { Ensemble } from '../../../support/ensemble.ts'
 import { temporaryDirectory } from '../../../support/paths.ts'
@@ -40,8 +41,7 @@ test.each([
       own: follower.client,
       config: '',
     })
-    const nameNodes = [{ id: 'nn1', state: 'active' }]
-    const nameservices = [{ ...view.nameservices[0], name: 'a', nameNodes }]
+    const nameservices = [{ ...view.nameservices[0], nameservice: 'a', nameNodes: [nn1] }]
     const ask = purpose =>
       findObstacles({ nameservices, otherJournals: [] }, { purpose, parts: ['server'] })
     expect(ask('restart').map(({ remedy }) => remedy)).toEqual(againstStop)

@@ -4,7 +4,7 @@
  */
 import { judgeStop, judgeTestFence } from '@baton/diagnosis/spare'
 import { NameserviceWatch, ServerSessions, unitsReader } from '@baton/diagnosis/status'
-import { observeCluster, standingOfCluster } from '@baton/diagnosis/status'
+import { observeCluster } from '@baton/diagnosis/status'
 import { Configuration } from '@baton/hadoop'
 import { NAMESERVICE, RPC_PORT } from '../controllers/cluster-conf.ts'
 import { RISKS } from '../controllers/risks.ts'
@@ -46,9 +46,7 @@ function inspect(site, host, { user = 'hdfs', entries = [], beside = undefined }
 const statusOf = (site, caller) =>
   inspect(site, caller.host ?? 'client', caller, watch => watch.poll())
 const survey = (site, host, caller) =>
-  inspect(site, host, caller, async (watch, options) =>
-    standingOfCluster(await observeCluster([watch], options), options.conf),
-  )
+  inspect(site, host, caller, (watch, options) => observeCluster([watch], options))
 
 export async function obstaclesOn(site, host, caller = {}, named = []) {
   const view = await survey(site, host, caller)

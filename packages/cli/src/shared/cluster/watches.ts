@@ -1,8 +1,7 @@
-import type { ClusterStanding } from '@baton/diagnosis/spare'
+import type { Observation } from '@baton/diagnosis/spare'
 import {
   ADVICE_WITHOUT_HA,
   observeCluster,
-  standingOfCluster,
   type ObserveOptions,
   NameserviceWatch,
   ServerSessions,
@@ -112,24 +111,15 @@ export function queryStatuses(
   return Promise.all(watches.map(watch => watch.poll(stalls)))
 }
 
-interface StandingOptions extends Omit<ObserveOptions, 'runtime' | 'localAddresses'> {
+interface ClusterQuery extends Omit<ObserveOptions, 'runtime' | 'localAddresses'> {
   readonly login?: Login
-  /** The result of a query that has just ended. */
-  readonly before?: ClusterStanding | undefined
 }
 
-/** Asks all nameservices anew, and says which daemons count if a host stops. */
-export function queryStanding(
-  io: CliIo,
-  { login, before, ...options }: StandingOptions,
-): Promise<ClusterStanding> {
-  const observe = async (watches: readonly NameserviceWatch[]): Promise<ClusterStanding> => {
+/** Asks all nameservices anew, for the facts that decide whether a host may stop. */
+export function queryCluster(io: CliIo, { login, ...options }: ClusterQuery): Promise<Observation> {
+  const observe = async (watches: readonly NameserviceWatch[]): Promise<Observation> => {
     const here = { runtime: await io.runtime(), localAddresses: io.localAddresses() }
-    return standingOfCluster(
-      await observeCluster(watches, { ...options, ...here }),
-      options.conf,
-      before,
-    )
+    return observeCluster(watches, { ...options, ...here })
   }
   return withWatches(io, options.conf, undefined, observe, { login })
 }

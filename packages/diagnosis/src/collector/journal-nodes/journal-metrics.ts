@@ -36,9 +36,10 @@ export async function askMetrics(
     return { kind: 'withheld', why: `it was not found at ${web.url}` }
   const journals = beans
     .filter(({ name }) => String(name).startsWith(JOURNAL_PREFIX))
-    .map(
-      bean => [String(bean['name']).slice(JOURNAL_PREFIX.length), parseJournalBean(bean)] as const,
-    )
+    .map(bean => ({
+      id: String(bean['name']).slice(JOURNAL_PREFIX.length),
+      ...parseJournalBean(bean),
+    }))
   const software = journalNodeSoftware(info)
   if (journals.length === 0 && software.implementation === 'java' && (await hidesMetrics(web)))
     return {
@@ -50,7 +51,7 @@ export async function askMetrics(
     startedAtMs: Number(info['JNStartedTimeInMillis']) || undefined,
     // Hadoop lists every directory, also `lost+found`.
     journalIds: (String(info['JournalsStatus']).match(/[^"]+(?=":\{)/g) ?? []).filter(isJournalId),
-    journals: new Map(journals),
+    journals,
   }
   return { kind: 'answered', value }
 }

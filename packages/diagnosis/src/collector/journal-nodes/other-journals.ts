@@ -3,11 +3,12 @@ import { ConfigurationError, getNameNodeIds, webUrl } from '@baton/hadoop'
 import { peersOf, readEditsDirectories, type JournalPeers } from '@baton/journal'
 import { DiskError, formatAddress, maxOf, type Disk } from '@baton/runtime'
 import { ABANDONED_JOURNALS } from '../../core/known-keys.ts'
-import type {
-  JournalReading,
-  JournalSeat,
-  Observation,
-  OtherJournalReading,
+import {
+  beanOf,
+  type JournalReading,
+  type JournalSeat,
+  type Observation,
+  type OtherJournalReading,
 } from '../../core/facts/observation.ts'
 import { causeOf, isRefused, valueOf } from '../../core/facts/answers.ts'
 import { locate } from '../hosts/shared-hosts.ts'
@@ -73,8 +74,7 @@ async function readOtherJournal(
 
 /** True if the metrics show that no NameNode relies on this host's copy of a journal. */
 export function isAbandoned({ id, seats }: JournalReading, nowMs: number): boolean {
-  const writtenAtMs = ({ metrics }: JournalSeat): number =>
-    valueOf(metrics)?.journals.get(id)?.writtenAtMs ?? 0
+  const writtenAtMs = ({ metrics }: JournalSeat): number => beanOf(metrics, id)?.writtenAtMs ?? 0
   const isLongAgo = (atMs: number): boolean => atMs === 0 || nowMs - atMs > ABANDONED_AFTER_MS
   const isUnused = (seat: JournalSeat): boolean => {
     const metrics = valueOf(seat.metrics)

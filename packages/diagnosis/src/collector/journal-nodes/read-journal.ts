@@ -1,7 +1,7 @@
 /** Asks the active NameNode and the JournalNodes who takes the edits of a journal. */
 import { JOURNAL_STATUS, parseChannels, type ReportedChannel } from '@baton/hadoop'
 import { maxOf, sleep } from '@baton/runtime'
-import type { JournalReading, JournalSeat } from '../../core/facts/observation.ts'
+import { beanOf, type JournalReading, type JournalSeat } from '../../core/facts/observation.ts'
 import { valueOf } from '../../core/facts/answers.ts'
 import type { Answer } from '../../core/facts/facts.ts'
 import { NotInAnswer, toAnswer } from '../answer-of.ts'
@@ -124,10 +124,9 @@ export function compareTxids(
   seats: readonly JournalSeat[],
 ): Promise<readonly JournalSeat[]> {
   const { clock } = tools.runtime
-  const journalIn = (metrics: JournalSeat['metrics']) => valueOf(metrics)?.journals.get(id)
-  const dueTxid = maxOf(seats.map(({ metrics }) => journalIn(metrics)?.lastWrittenTxid ?? 0))
+  const dueTxid = maxOf(seats.map(({ metrics }) => beanOf(metrics, id)?.lastWrittenTxid ?? 0))
   const lags = (metrics: JournalSeat['metrics']): boolean => {
-    const journal = journalIn(metrics)
+    const journal = beanOf(metrics, id)
     return journal !== undefined && journal.batchCount > 0 && journal.lastWrittenTxid < dueTxid
   }
   const compared = seats.map(async seat => {

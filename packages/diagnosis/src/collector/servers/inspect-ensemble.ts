@@ -1,10 +1,9 @@
 /** Asks an ensemble without the site files, as `baton adopt` must on a host with only ZooKeeper. */
 import { formatAddress, type Address, type Runtime } from '@baton/runtime'
-import type { ClusterStanding } from '../../core/standing/standing.ts'
-import { standingOfServers } from '../../core/standing/server.ts'
 import { CLOSED, type CoordinationServerFacts } from '../../core/facts/facts.ts'
 import { askCoordinationServer, SRVR_FORBIDDEN } from './ask-coordination-server.ts'
 import { collectServerLists, confirmList, mayHaveList, ServerSessions } from './server-sessions.ts'
+import type { Observation } from '../../core/facts/observation.ts'
 
 /** What this host's zoo.cfg says. `config` has the form of `/zookeeper/config`. */
 interface Configured {
@@ -16,11 +15,22 @@ interface Configured {
 /** The caller has neither a login nor a certificate, which a healthy server may require. */
 const NOT_ADMITTED = { kind: 'withheld', why: 'it may require TLS or a login' } as const
 const NOT_SERVING = { kind: 'withheld', why: 'it does not serve' } as const
+/** Without site files, there is one nameservice without a name and without NameNodes. */
+const WITHOUT_HDFS = {
+  nameservice: '',
+  nameNodes: [],
+  journalNodes: undefined,
+  election: { kind: 'withheld', cause: 'notAsked', why: 'it was not asked' },
+  adviceOnRights: '',
+  misconfigured: '',
+  sessionTimeoutMs: 0,
+  healthTimeoutMs: 0,
+} as const
 
 export async function inspectEnsemble(
   runtime: Runtime,
   { addresses, own, config }: Configured,
-): Promise<ClusterStanding> {
+): Promise<Observation> {
   const sessions = new ServerSessions(runtime)
   const ask = async (address: Address): Promise<CoordinationServerFacts> => {
     const server = await askCoordinationServer(runtime, address)
@@ -38,8 +48,14 @@ export async function inspectEnsemble(
     const asked = isDown ? answers.map(server => ({ ...server, own: NOT_SERVING })) : answers
     const { lists, further } = await collectServerLists(runtime, asked, config, ask)
     const here = asked.find(({ address }) => own !== undefined && address === formatAddress(own))
-    const server = standingOfServers([...asked, ...further], one => one === here)
-    return { nameservices: [{ name: '', nameNodes: [], server, lists }], otherJournals: [] }
+    const facts = {
+      ...WITHOUT_HDFS,
+      atMs: runtime.clock.wallTime(),
+      coordinationServers: asked.map(server => ({ ...server, isHere: server === here })),
+      furtherServers: further,
+      lists,
+    }
+    return { nameservices: [facts], otherJournals: [] }
   } finally {
     await sessions.close()
   }

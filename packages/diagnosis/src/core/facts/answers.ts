@@ -97,7 +97,7 @@ export function isStandby({ status }: Pick<NameNodeFacts, 'status'>): boolean {
 }
 
 export function listActive({ nameNodes }: NameserviceFacts): readonly NameNodeFacts[] {
-  return nameNodes.filter(isActive)
+  return nameNodes.filter(node => stateOf(node) === 'active')
 }
 
 /** Returns the NameNodes that are neither active nor observers, including those that do not answer. */

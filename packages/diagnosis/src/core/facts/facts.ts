@@ -285,6 +285,10 @@ export interface NameNodeFacts {
   readonly startCommand?: string | undefined
   readonly namespace?: Namespace | undefined
   readonly status: Answer<ObservedStatus>
+  /** True if it runs on the host that is to be lost. Set only where such a loss is judged. */
+  readonly isHere?: boolean
+  /** Present if it is an observer. Read only before a stop. */
+  readonly observer?: ObserverCommands
   /** The state that its web port shows to a caller who may not ask by RPC. Read only before a stop. */
   readonly webState?: string | undefined
   /** True if it is active, and an upgrade of HDFS is not finalized. Read only for `baton adopt`. */
@@ -322,6 +326,14 @@ export interface NameNodeFacts {
   /** Undefined if automatic failover is off. */
   readonly controller: ControllerFacts | undefined
   readonly fencing: FencingFacts
+}
+
+export interface ObserverCommands {
+  /** By the caller's site files, so this holds only for a NameNode of the caller's host. */
+  readonly startsAsObserver: boolean
+  /** The commands that change its state. */
+  readonly toStandby: string
+  readonly toObserver: string
 }
 
 /** A NameNode went away while its own controller ran `method` against the NameNode `target`. */
@@ -468,6 +480,7 @@ export interface CoordinationServerFacts {
   readonly isUnlisted?: boolean
   /** The ids of the NameNodes that run on the same host. */
   readonly sharesHostWith?: readonly string[]
+  readonly isHere?: boolean
 }
 
 /** A server of one `server.N` line. Its `address` is empty if its client port is unknown. */
@@ -505,6 +518,7 @@ export interface JournalNodeFacts {
   readonly answer: Answer<JournalFacts | null>
   /** The ids of the NameNodes that run on the same host. */
   readonly sharesHostWith?: readonly string[]
+  readonly isHere?: boolean
 }
 
 export type JournalFault =

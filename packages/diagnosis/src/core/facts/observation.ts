@@ -1,28 +1,30 @@
 /**
  * All that a command knows of a cluster. `status`, `check`, `switchover` and the console need only the
  * facts of each nameservice. A command that stops a daemon or a host also asks for those in this file,
- * which are read afterwards. `isHere` means "on the host that is to stop".
+ * which are read afterwards. `isHere` means "on the host that is to stop". All of it is plain JSON,
+ * because `baton adopt` gets it from another process.
  */
 import type { JournalBean, ReportedChannel } from '@baton/hadoop'
 import type { Software } from '@baton/runtime'
 import type { Answer, JournalNodeFacts, NameserviceFacts } from './facts.ts'
+import { valueOf } from './answers.ts'
 
 export interface Observation {
-  readonly nameservices: readonly (NameserviceFacts & StopFacts)[]
-  readonly singleNameNodes: readonly SingleNameNode[]
+  readonly nameservices: readonly StopFacts[]
+  readonly singleNameNodes?: readonly SingleNameNode[]
   /** The journals that the host's JournalNode keeps for none of `nameservices`. */
   readonly otherJournals: readonly OtherJournalReading[]
   /** The host's JournalNode runs, but has not listed its journals, so it may keep further ones. */
-  readonly mayKeepMore: boolean
+  readonly mayKeepMore?: boolean
 }
 
-export interface StopFacts {
-  /** The addresses of the NameNodes and coordination servers on the host. */
-  readonly addressesHere: readonly string[]
+export interface StopFacts extends NameserviceFacts {
   /** Undefined if the shared edits are not on JournalNodes. */
-  readonly journal: JournalReading | undefined
+  readonly journal?: JournalReading | undefined
+  /** True if the site files name neither usable JournalNodes nor a directory for the shared edits. */
+  readonly lacksSharedEdits?: boolean
   /** The DataNodes that the active NameNode hears. Undefined if they are many, or unknown. */
-  readonly liveDataNodes: readonly { readonly isHere: boolean }[] | undefined
+  readonly liveDataNodes?: readonly { readonly isHere: boolean }[] | undefined
 }
 
 export interface JournalNodeMetrics {
@@ -31,7 +33,7 @@ export interface JournalNodeMetrics {
   readonly startedAtMs: number | undefined
   readonly journalIds: readonly string[]
   /** Only the journals that it has opened since its start. */
-  readonly journals: ReadonlyMap<string, JournalBean>
+  readonly journals: readonly (JournalBean & { readonly id: string })[]
 }
 
 /** What is known about one JournalNode of one journal. */
@@ -45,6 +47,8 @@ export interface JournalSeat {
   readonly channel?: ReportedChannel | undefined
   /** True if it has not caught up with the edits that another JournalNode had a moment earlier. */
   readonly isBehind?: boolean
+  /** Its last txid in an observation that had just ended. If that has grown, it has taken an edit. */
+  readonly earlierTxid?: number | undefined
 }
 
 export interface JournalReading {
@@ -63,4 +67,21 @@ export interface OtherJournalReading extends JournalReading {
 export interface SingleNameNode {
   readonly nameservice: string
   readonly address?: string
+}
+
+export function seatsOf({ journal }: StopFacts): readonly JournalSeat[] {
+  return journal?.seats ?? []
+}
+
+export function beanOf(
+  metrics: JournalSeat['metrics'],
+  journalId: string,
+): JournalBean | undefined {
+  return valueOf(metrics)?.journals.find(({ id }) => id === journalId)
+}
+
+/** Returns a JournalNode's last txid. If it runs but does not tell, the active NameNode's report counts. */
+export function txidOf({ called, metrics, channel }: JournalSeat): number | undefined {
+  const isSeen = called?.answer.kind === 'withheld' || (!called && metrics.kind === 'answered')
+  return isSeen ? channel?.writtenTxid : called && valueOf(called.answer)?.lastTxid
 }

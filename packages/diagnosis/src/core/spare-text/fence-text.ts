@@ -1,11 +1,11 @@
 /** The answer of `baton fence test --really` in sentences. */
 import type { Identity } from '@baton/hadoop'
 import { unreachable } from '@baton/runtime'
-import type { ClusterStanding } from '../standing/standing.ts'
 import { decideTestFence, type FenceRefusal, type Neighbor } from '../spare/fence-verdict.ts'
 import { wordReason } from './reason-text.ts'
 import { wordRemarks } from './remark-text.ts'
 import { adviseDetour, NOUNS, SEE_STATUS, VOICES } from './words.ts'
+import type { Observation } from '../facts/observation.ts'
 
 export interface FenceScope {
   /** The other daemons that are known to run on the target's host. */
@@ -23,7 +23,7 @@ export type FenceVerdict =
       readonly nameservice: string | undefined
     }
 
-export function judgeTestFence(cluster: ClusterStanding, target: Identity): FenceVerdict {
+export function judgeTestFence(cluster: Observation, target: Identity): FenceVerdict {
   const decision = decideTestFence(cluster, target)
   if (decision.type === 'permitted') {
     const beside = [...new Set(decision.beside.map(nameNeighbor))]
@@ -43,9 +43,8 @@ function wordRefusal(refusal: FenceRefusal, id: string): string {
     case 'observer':
       return `${id} is an observer, from which clients may read. ${adviseDetour(refusal.observer)}`
     case 'notKnownAsStandby': {
-      const { denial, fault, state = 'in another cluster' } = refusal.target ?? {}
-      const remedy = denial ? VOICES.fence.onRights : SEE_STATUS
-      return `${id} is not known to be a standby: it ${fault ?? `is ${state}`}. ${remedy}`
+      const remedy = refusal.isDenied ? VOICES.fence.onRights : SEE_STATUS
+      return `${id} is not known to be a standby: it ${refusal.why}. ${remedy}`
     }
     case 'busy':
       return `${refusal.busy} is busy. Try again later.`

@@ -1,11 +1,13 @@
-export { PARTS } from '../standing/standing.ts'
-export type {
-  ClusterStanding,
-  MemberStanding,
-  NameNodeStanding,
-  NameserviceStanding,
-  Part,
-} from '../standing/standing.ts'
+export { listActive, reportOf, stateOf, valueOf } from '../facts/answers.ts'
+export type { ControllerFacts, CoordinationServerFacts, NameNodeFacts } from '../facts/facts.ts'
+export { seatsOf, txidOf } from '../facts/observation.ts'
+export type { JournalSeat, Observation, StopFacts } from '../facts/observation.ts'
+export { hasRole } from '../spare/roles.ts'
+export { findNameNodeFault } from '../spare/takeover.ts'
+export { standingInJournal, standingOfJournalNodes } from '../standing/journal-node.ts'
+export { findControllerFault } from '../standing/name-node.ts'
+export { standingOfServers } from '../standing/server.ts'
+export { PARTS, type MemberStanding, type Part } from '../standing/standing.ts'
 export { judgeTestFence, type FenceScope, type FenceVerdict } from './fence-text.ts'
 export { UPGRADING } from './reason-text.ts'
 export { findObstacles, judgeStop, listAssumptions } from './verdicts.ts'

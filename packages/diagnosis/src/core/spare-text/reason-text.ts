@@ -2,13 +2,13 @@
 import { batonCmd, batonCmdOnOne, hdfsCmd, withSudo } from '@baton/hadoop/cluster-commands'
 import { cmd } from '@baton/runtime'
 import { ABANDONED_JOURNALS } from '../known-keys.ts'
-import type { OtherJournal } from '../standing/standing.ts'
 import type { QuorumPart } from '../facts/member-list.ts'
 import type { Loss } from '../spare/loss.ts'
 import type { Handover, Reason, ReasonDetails } from '../spare/reasons.ts'
 import { wordShortfall } from './shortfall-text.ts'
 import { adviseDetour, COMPLETE_CHANGE, nameParty, NOUNS, SEE_STATUS, VOICES } from './words.ts'
 import type { Words } from './words.ts'
+import type { OtherJournalReading } from '../facts/observation.ts'
 
 export const UPGRADING: Words = {
   text: 'An upgrade of HDFS is not finalized.',
@@ -126,7 +126,7 @@ function notJudged(doubt: string): Pick<Words, 'text' | 'doubt'> {
   return { text: `The majority was not judged, because ${doubt}.`, doubt }
 }
 
-function inOtherJournal(words: Words, { id, writer }: OtherJournal): Words {
+function inOtherJournal(words: Words, { id, writer }: OtherJournalReading): Words {
   const wayOut =
     writer === 'unknown'
       ? ` If no NameNode uses that journal any more, add ${id} to ${ABANDONED_JOURNALS.key}.`

@@ -1,9 +1,9 @@
 /** The sentences that say what remains after a "yes", what was not judged, and what was assumed. */
 import { hdfsCmd, hdfsCmdAt } from '@baton/hadoop/cluster-commands'
 import { cmd, shellWord } from '@baton/runtime'
-import type { ClusterStanding } from '../standing/standing.ts'
 import type { Count, Remark, RemarkDetails } from '../spare/reasons.ts'
 import { nameParties, NOUNS } from './words.ts'
+import type { Observation } from '../facts/observation.ts'
 
 const SENTENCES: { readonly [T in keyof RemarkDetails]: (remark: Remark<T>) => string } = {
   nameserviceLeft: ({ name, active, standbys, counts }) => {
@@ -41,7 +41,7 @@ const SENTENCES: { readonly [T in keyof RemarkDetails]: (remark: Remark<T>) => s
 /** Nameservices that share their quorums may have the same remark, which is said once. */
 export function wordRemarks(
   remarks: readonly Remark[],
-  { nameservices }: ClusterStanding,
+  { nameservices }: Observation,
 ): readonly string[] {
   const isFederated = nameservices.length > 1
   const sentences = remarks.map(remark =>

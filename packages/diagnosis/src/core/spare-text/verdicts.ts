@@ -1,5 +1,5 @@
 /** Asks `core/spare` whether a cluster can spare a host, and returns the answer in sentences. */
-import type { ClusterStanding, Part } from '../standing/standing.ts'
+import type { Part } from '../standing/standing.ts'
 import type { Loss } from '../spare/loss.ts'
 import { findAssumptions, findReasons } from '../spare/needs.ts'
 import type { Marks, Reason } from '../spare/reasons.ts'
@@ -7,6 +7,7 @@ import { decideStop, type StopRequest } from '../spare/stop-verdict.ts'
 import { wordReason } from './reason-text.ts'
 import { wordRemarks } from './remark-text.ts'
 import type { Words } from './words.ts'
+import type { Observation } from '../facts/observation.ts'
 
 /** A reason against the loss, in words. */
 export interface Obstacle extends Marks, Words {}
@@ -21,16 +22,16 @@ export interface StopVerdict {
   readonly notJudged: readonly string[]
 }
 
-export function findObstacles(cluster: ClusterStanding, loss: Loss): readonly Obstacle[] {
+export function findObstacles(cluster: Observation, loss: Loss): readonly Obstacle[] {
   return findReasons(cluster, loss).map(reason => toObstacle(reason, loss))
 }
 
 /** Returns the sentences that name the scope of a "yes". */
-export function listAssumptions(cluster: ClusterStanding, loss: Loss): readonly string[] {
+export function listAssumptions(cluster: Observation, loss: Loss): readonly string[] {
   return wordRemarks(findAssumptions(cluster, loss), cluster)
 }
 
-export function judgeStop(cluster: ClusterStanding, request: StopRequest): StopVerdict {
+export function judgeStop(cluster: Observation, request: StopRequest): StopVerdict {
   const { loss, reasons, remaining, notJudged } = decideStop(cluster, request)
   return {
     parts: loss.parts,

@@ -1,8 +1,9 @@
 /** The names and the pieces of advice that several sentences share. */
 import { batonCmd, batonCmdOnOne, clusterCmd, hdfsAccountCmd } from '@baton/hadoop/cluster-commands'
-import type { ObserverCommands, Part } from '../standing/standing.ts'
+import type { Part } from '../standing/standing.ts'
 import type { MemberList } from '../facts/member-list.ts'
 import type { Purpose } from '../spare/loss.ts'
+import type { ObserverCommands } from '../facts/facts.ts'
 
 export interface Advice {
   readonly remedy: string

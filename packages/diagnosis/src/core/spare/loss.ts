@@ -14,6 +14,8 @@ export type Purpose = 'stop' | 'fence' | 'restart' | 'rescue' | 'takeover' | 'ho
 export interface Loss {
   readonly purpose: Purpose
   readonly successor?: string
+  /** The addresses of the members that the controller of `successor` does not reach. */
+  readonly unreached?: readonly string[]
   /** The host is a node of Kubernetes, which may also run one member of each quorum. */
   readonly isNodeUnknown?: boolean | undefined
   readonly parts: readonly Part[]
@@ -30,6 +32,8 @@ interface Traits {
   readonly isBrief?: true
   /** The command runs on another host, so it cannot read the process table. */
   readonly isRemote?: true
+  /** Nothing is stopped. The members only have to accept a successor, and a denial does not count against them. */
+  readonly isForecast?: true
   /** When a NameNode or a controller that fails to tell its list withdraws a promise. */
   readonly needsEachList?: 'inChange' | 'always'
 }
@@ -41,8 +45,8 @@ const TRAITS: Readonly<Record<Purpose, Traits>> = {
   restart: { isBrief: true },
   rescue: { isBrief: true },
   // A standby that is too busy to answer can still take over while no member is lost.
-  takeover: { needsEachList: 'inChange' },
-  hostLoss: { needsEachList: 'always' },
+  takeover: { isForecast: true, needsEachList: 'inChange' },
+  hostLoss: { isForecast: true, needsEachList: 'always' },
 }
 
 export function traitsOf({ purpose }: Loss): Traits {

@@ -3,14 +3,15 @@
  * `adopt` and `fence test --really` all ask `findReasons`. What is not seen to remain counts as
  * lost. No controller asks, so nothing here keeps one from attempting a failover.
  */
-import { type ClusterStanding, type NameserviceStanding } from '../standing/standing.ts'
 import { QUORUMS } from '../facts/member-list.ts'
 import { isExternal } from './external-hosts.ts'
 import { traitsOf, type Loss, type Purpose } from './loss.ts'
 import {
+  judgeMembers,
   keepElection,
   keepQuorum,
   keepRivals,
+  listUsedQuorums,
   requireMajority,
   selectQuorums,
   type QuorumNeed,
@@ -22,12 +23,14 @@ import {
   keepSingleNameNodes,
   keepState,
   keepSuccessor,
-  listActive,
   requireFinalized,
   requireHealthCheck,
   requireOneActive,
   requireService,
 } from './roles.ts'
+import type { Observation, StopFacts } from '../facts/observation.ts'
+import { listActive } from '../facts/answers.ts'
+import { standingInJournal } from '../standing/journal-node.ts'
 
 interface Need {
   readonly of: readonly Purpose[]
@@ -36,19 +39,14 @@ interface Need {
     /** The purposes for which the quorum must hold even if it loses no member. */
     readonly evenIfUntouched?: readonly Purpose[]
   }
-  readonly inNameservice?: (
-    nameservice: NameserviceStanding,
-    loss: Loss,
-    cluster: ClusterStanding,
-  ) => readonly Reason[]
-  readonly inCluster?: (cluster: ClusterStanding, loss: Loss) => readonly Reason[]
+  readonly inNameservice?: (facts: StopFacts, loss: Loss, cluster: Observation) => readonly Reason[]
+  readonly inCluster?: (cluster: Observation, loss: Loss) => readonly Reason[]
 }
 
 const STOPS = ['stop', 'fence'] as const
 const PLANNED = [...STOPS, 'restart', 'rescue'] as const
-const FAILURES = ['takeover', 'hostLoss'] as const
 
-/** What a "yes" needs. `Purpose` explains the purposes. */
+/** What a "yes" needs. `Purpose` explains the purposes, and `takeover.ts` judges a mere takeover. */
 const NEEDS: Readonly<Record<string, Need>> = {
   'The site files lead to both quorums': { of: STOPS, inNameservice: requireMembers },
   'The active NameNode keeps a majority of its JournalNodes': {
@@ -64,8 +62,8 @@ const NEEDS: Readonly<Record<string, Need>> = {
     inNameservice: keepElection,
   },
   'Each other NameNode keeps a majority of its JournalNodes': {
-    of: [...STOPS, 'restart', ...FAILURES],
-    quorum: { part: 'journalnode', party: 'namenode', evenIfUntouched: FAILURES },
+    of: [...STOPS, 'restart', 'hostLoss'],
+    quorum: { part: 'journalnode', party: 'namenode', evenIfUntouched: ['hostLoss'] },
   },
   'Each controller keeps a majority of its JournalNodes': {
     of: [...STOPS, 'restart', 'hostLoss'],
@@ -89,7 +87,7 @@ const NEEDS: Readonly<Record<string, Need>> = {
 }
 
 /** Returns the reasons against the loss. The answer is "yes" if there are none. */
-export function findReasons(cluster: ClusterStanding, loss: Loss): readonly Reason[] {
+export function findReasons(cluster: Observation, loss: Loss): readonly Reason[] {
   return [
     ...cluster.nameservices.flatMap(one => judgeNameservice(one, loss, cluster)),
     ...listNeeds(loss).flatMap(({ inCluster }) => inCluster?.(cluster, loss) ?? []),
@@ -97,10 +95,12 @@ export function findReasons(cluster: ClusterStanding, loss: Loss): readonly Reas
 }
 
 /** Returns what a "yes" assumes in the place of facts that the daemons have not told. */
-export function findAssumptions({ nameservices }: ClusterStanding, loss: Loss): readonly Remark[] {
+export function findAssumptions({ nameservices }: Observation, loss: Loss): readonly Remark[] {
   const ofLists = nameservices.flatMap(one => findAssumedLists(one, loss))
   if (!loss.isNodeUnknown) return ofLists
-  const external = QUORUMS.filter(part => nameservices.some(one => isExternal(one[part])))
+  const external = QUORUMS.filter(part =>
+    nameservices.some(one => isExternal(judgeMembers(part, one, loss))),
+  )
   return [
     ...ofLists,
     { type: 'onePerNode' },
@@ -116,18 +116,14 @@ function forLoss(quorum: NonNullable<Need['quorum']>, { purpose }: Loss): Quorum
   return { ...quorum, evenIfUntouched: quorum.evenIfUntouched?.includes(purpose) === true }
 }
 
-function judgeNameservice(
-  nameservice: NameserviceStanding,
-  loss: Loss,
-  cluster: ClusterStanding,
-): readonly Reason[] {
+function judgeNameservice(facts: StopFacts, loss: Loss, cluster: Observation): readonly Reason[] {
   const found = listNeeds(loss).flatMap(({ quorum, inNameservice }) =>
     quorum
-      ? keepQuorum(forLoss(quorum, loss), nameservice, loss)
-      : (inNameservice?.(nameservice, loss, cluster) ?? []),
+      ? keepQuorum(forLoss(quorum, loss), facts, loss)
+      : (inNameservice?.(facts, loss, cluster) ?? []),
   )
   // Without an active NameNode, `requireOneActive` names the cause of an unchecked majority.
-  const isExplained = traitsOf(loss).isLasting && listActive(nameservice).length === 0
+  const isExplained = traitsOf(loss).isLasting && listActive(facts).length === 0
   // Most parties have the same list, so each quorum gets one reason: a seen fault, if there is one.
   const chosen = QUORUMS.map(part => {
     const own = found.filter(one => one.part === part)
@@ -135,20 +131,18 @@ function judgeNameservice(
   })
   return found
     .filter(one => one.part === undefined || chosen.includes(one))
-    .map(reason => ({ ...reason, nameservice: nameservice.name }))
+    .map(reason => ({ ...reason, nameservice: facts.nameservice }))
 }
 
-function findAssumedLists(nameservice: NameserviceStanding, loss: Loss): readonly Remark[] {
+function findAssumedLists(facts: StopFacts, loss: Loss): readonly Remark[] {
   const lists = listNeeds(loss)
-    .flatMap(({ quorum }) =>
-      quorum ? selectQuorums(forLoss(quorum, loss), nameservice, loss) : [],
-    )
+    .flatMap(({ quorum }) => (quorum ? selectQuorums(forLoss(quorum, loss), facts, loss) : []))
     .flatMap(({ list }) => list ?? [])
   const unread = lists.filter(({ unknown }) => unknown && !unknown.isUnparsable)
   const configured = [...new Set(unread.map(({ part }) => part))].map((part): Remark => {
     const own = unread.filter(list => list.part === part)
     const isShared = own.every(({ party }) => party === 'server')
-    const scope = !isShared && { nameservice: nameservice.name }
+    const scope = !isShared && { nameservice: facts.nameservice }
     return { type: 'configuredList', part, lists: own, ...scope }
   })
   const ofFollowers = lists
@@ -157,20 +151,19 @@ function findAssumedLists(nameservice: NameserviceStanding, loss: Loss): readonl
   return [...configured, ...ofFollowers]
 }
 
-function requireMembers(nameservice: NameserviceStanding): readonly Reason[] {
-  return QUORUMS.filter(part => nameservice[part]?.length === 0).map(missing => ({
-    type: 'noMembers',
-    kind: 'unseen',
-    missing,
-  }))
+function requireMembers(facts: StopFacts, loss: Loss): readonly Reason[] {
+  return listUsedQuorums(facts)
+    .filter(part => judgeMembers(part, facts, loss).length === 0)
+    .map(missing => ({ type: 'noMembers', kind: 'unseen', missing }))
 }
 
-function keepJournals({ otherJournals }: ClusterStanding, loss: Loss): readonly Reason[] {
+function keepJournals({ otherJournals }: Observation, loss: Loss): readonly Reason[] {
   if (!loss.parts.includes('journalnode')) return []
   return otherJournals
     .filter(({ writer }) => writer !== 'abandoned')
     .flatMap(journal => {
-      const reasons = requireMajority({ part: 'journalnode', members: journal.members }, loss)
+      const members = standingInJournal(journal)
+      const reasons = requireMajority({ part: 'journalnode', members }, loss)
       return reasons.map(reason => ({ ...reason, journal }))
     })
 }

@@ -1,11 +1,16 @@
 /** Judges a quorum under the lists of the parties that depend on it. `needs.ts` names those. */
-import type { NameserviceStanding } from '../standing/standing.ts'
-import type { MemberList, QuorumPart } from '../facts/member-list.ts'
+import { QUORUMS, type MemberList, type QuorumPart } from '../facts/member-list.ts'
 import { groupLists, isDisputed } from './lists.ts'
 import { traitsOf, type Loss } from './loss.ts'
 import type { Reason } from './reasons.ts'
 import { findShortfall } from './shortfall.ts'
 import { countLost, holds, tally, type Quorum } from './tally.ts'
+import type { StopFacts } from '../facts/observation.ts'
+import type { MemberStanding } from '../standing/standing.ts'
+import { isLeader, mayServe, standingOfServers, standingWithout } from '../standing/server.ts'
+import { standingForNewWriter, standingOfJournalNodes } from '../standing/journal-node.ts'
+import { allServers, stateOf } from '../facts/answers.ts'
+import type { NameNodeFacts } from '../facts/facts.ts'
 
 export interface QuorumNeed {
   readonly part: QuorumPart
@@ -17,13 +22,38 @@ export interface QuorumNeed {
 
 const UNJUDGED = { kind: 'majority', risk: 'unverified' } as const
 
-export function keepQuorum(
-  need: QuorumNeed,
-  nameservice: NameserviceStanding,
+/** Returns the standing of the members of a quorum, by what the loss requires of them. */
+export function judgeMembers(
+  part: QuorumPart,
+  facts: StopFacts,
   loss: Loss,
-): readonly Reason[] {
-  const { lists = [] } = nameservice
-  return selectQuorums(need, nameservice, loss).flatMap(quorum =>
+): readonly MemberStanding[] {
+  const isOfServers = part === 'server'
+  if (!traitsOf(loss).isForecast)
+    return isOfServers ? standingOfServers(facts) : standingOfJournalNodes(facts)
+  const members = isOfServers
+    ? standingWithout(facts, one => !mayServe(one))
+    : standingForNewWriter(facts)
+  const fault = `is not reached by the controller of ${loss.successor}`
+  // The loss of a server is not certain: a controller needs only one, and the servers use other ports
+  // among themselves. But what blocks one port of a host often blocks all.
+  return members.map(member =>
+    loss.unreached?.includes(member.address) ? { ...member, fault, isUnsure: isOfServers } : member,
+  )
+}
+
+/** Returns the quorums without which the nameservice cannot work. */
+export function listUsedQuorums({
+  journal,
+  lacksSharedEdits,
+  election,
+}: StopFacts): readonly QuorumPart[] {
+  return QUORUMS.filter(part => (part === 'server' ? election : journal || lacksSharedEdits))
+}
+
+export function keepQuorum(need: QuorumNeed, facts: StopFacts, loss: Loss): readonly Reason[] {
+  const { lists = [] } = facts
+  return selectQuorums(need, facts, loss).flatMap(quorum =>
     judgeQuorum(quorum, loss, quorum.list !== undefined && isDisputed(quorum.list, lists)),
   )
 }
@@ -31,13 +61,14 @@ export function keepQuorum(
 /** Returns one quorum for each list on which the answer depends. */
 export function selectQuorums(
   { part, party, evenIfUntouched }: QuorumNeed,
-  nameservice: NameserviceStanding,
+  facts: StopFacts,
   loss: Loss,
 ): readonly Quorum[] {
-  const { [part]: members = [], lists = [] } = nameservice
+  const { lists = [] } = facts
+  const members = judgeMembers(part, facts, loss)
   if (members.length === 0) return []
   const own = lists.filter(
-    list => list.part === part && list.party === party && isNeeded(list, nameservice, loss),
+    list => list.part === part && list.party === party && isNeeded(list, facts, loss),
   )
   // Without any list, a quorum that must hold is judged by the members that were asked.
   const usesVoters = own.length === 0 && (party === 'namenode' ? loss.successor : party !== 'zkfc')
@@ -47,15 +78,12 @@ export function selectQuorums(
 }
 
 /** The list of a server counts even if it stops, because the others may have served under it. */
-function isNeeded(
-  { party, name }: MemberList,
-  { nameNodes }: NameserviceStanding,
-  loss: Loss,
-): boolean {
+function isNeeded({ party, name }: MemberList, { nameNodes }: StopFacts, loss: Loss): boolean {
   if (party === 'server') return true
   if (loss.successor !== undefined) return name === loss.successor
-  const { isHere, state } = nameNodes.find(({ id }) => id === name) ?? {}
-  if (isHere && loss.parts.includes(party)) return false
+  const node = nameNodes.find(({ id }) => id === name)
+  const state = node && stateOf(node)
+  if (node?.isHere && loss.parts.includes(party)) return false
   return party === 'namenode' ? state !== 'active' : state !== 'observer'
 }
 
@@ -107,12 +135,10 @@ function keepShownList(quorum: Quorum, loss: Loss): readonly Reason[] {
 }
 
 /** A server ignores the votes for a server that it does not know, so counting proves nothing. */
-export function keepElection(
-  { server = [], lists = [] }: NameserviceStanding,
-  loss: Loss,
-): readonly Reason[] {
-  const lost = server.filter(({ isHere }) => isHere && loss.parts.includes('server'))
-  if (!loss.isNodeUnknown && !lost.some(({ isLeader }) => isLeader)) return []
+export function keepElection(facts: StopFacts, loss: Loss): readonly Reason[] {
+  const { lists = [] } = facts
+  const lost = allServers(facts).filter(({ isHere }) => isHere && loss.parts.includes('server'))
+  if (!loss.isNodeUnknown && !lost.some(isLeader)) return []
   const left = lists.filter(
     ({ party, name }) => party === 'server' && !lost.some(({ address }) => address === name),
   )
@@ -120,19 +146,17 @@ export function keepElection(
 }
 
 /** Any standby may win the election. One without its JournalNodes then holds the lock for minutes. */
-export function keepRivals(nameservice: NameserviceStanding, loss: Loss): readonly Reason[] {
-  const need = { part: 'journalnode', party: 'namenode', evenIfUntouched: true } as const
+export function keepRivals(facts: StopFacts, loss: Loss): readonly Reason[] {
   const lacksMajority = (successor: string): boolean =>
-    keepQuorum(need, nameservice, { ...loss, successor }).some(({ risk }) => risk === undefined)
-  return nameservice.nameNodes
-    .filter(
-      ({ id, isHere, state, controller }) =>
-        id !== loss.successor &&
-        !isHere &&
-        state === 'standby' &&
-        controller &&
-        !controller.isSilent,
-    )
-    .filter(({ id }) => lacksMajority(id))
+    keepOwnJournalNodes(facts, { ...loss, successor }).some(({ risk }) => risk === undefined)
+  const mayWin = (node: NameNodeFacts): boolean =>
+    !node.isHere && stateOf(node) === 'standby' && node.controller?.answer.kind === 'answered'
+  return facts.nameNodes
+    .filter(node => node.id !== loss.successor && mayWin(node) && lacksMajority(node.id))
     .map(({ id }) => ({ type: 'blockingRival', part: 'journalnode', id }))
+}
+
+/** The successor needs a majority of the JournalNodes in its own list. */
+export function keepOwnJournalNodes(facts: StopFacts, loss: Loss): readonly Reason[] {
+  return keepQuorum({ part: 'journalnode', party: 'namenode', evenIfUntouched: true }, facts, loss)
 }

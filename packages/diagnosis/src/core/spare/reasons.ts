@@ -1,7 +1,9 @@
 /** What this folder answers, as data. `core/spare-text` has the sentences. */
-import type { ObserverCommands, OtherJournal, Part } from '../standing/standing.ts'
+import type { Part } from '../standing/standing.ts'
 import type { MemberList, QuorumPart } from '../facts/member-list.ts'
 import type { Shortfall } from './shortfall.ts'
+import type { ObserverCommands } from '../facts/facts.ts'
+import type { OtherJournalReading } from '../facts/observation.ts'
 
 /** Programs such as the playbooks decide by these words, so they must keep their meaning. */
 type ObstacleKind =
@@ -45,7 +47,7 @@ interface OfNameNode {
 export interface ReasonDetails {
   // The quorums
   readonly noMembers: { readonly missing: QuorumPart }
-  readonly noQuorum: Shortfall & InChange & { readonly journal?: OtherJournal }
+  readonly noQuorum: Shortfall & InChange & { readonly journal?: OtherJournalReading }
   readonly unreadList: InChange & { readonly list: MemberList }
   readonly unconfirmedLeader: { readonly leader: string }
   readonly noElection: object

@@ -1,92 +1,94 @@
 /** The checks of NameNodes and DataNodes that the table in `needs.ts` names. */
-import type {
-  ClusterStanding,
-  NameNodeStanding,
-  NameserviceStanding,
-} from '../standing/standing.ts'
 import { traitsOf, type Loss } from './loss.ts'
 import type { Handover, Reason } from './reasons.ts'
+import { seatsOf, type Observation, type StopFacts } from '../facts/observation.ts'
+import { listActive, stateOf, valueOf } from '../facts/answers.ts'
+import { findStateDenial, findWhyNotServing } from '../standing/name-node.ts'
+import { canTakeOver, findNameNodeFault } from './takeover.ts'
+import { runsInPods } from '../facts/pod-names.ts'
+import type { NameNodeFacts } from '../facts/facts.ts'
+import { holdsLock } from '../standing/lock.ts'
 
 export function requireOneActive(
-  nameservice: NameserviceStanding,
+  facts: StopFacts,
   loss: Loss,
-  cluster: ClusterStanding,
+  cluster: Observation,
 ): readonly Reason[] {
-  const { nameNodes } = nameservice
-  const [active, second] = listActive(nameservice)
+  const { nameNodes } = facts
+  const [active, second] = listActive(facts)
   if (second !== undefined) return [{ type: 'severalActive' }]
-  if (active?.isInSafeMode) return [{ type: 'safeMode' }]
-  if (active !== undefined || nameNodes.length === 0) return []
-  const denial = nameNodes.find(node => node.denial !== undefined)?.denial
+  if (active !== undefined) return valueOf(active.safeMode) ? [{ type: 'safeMode' }] : []
+  if (nameNodes.length === 0) return []
+  const denial = nameNodes.map(findStateDenial).find(Boolean)
   const reason: Reason =
     denial === undefined
       ? { type: 'noActive' }
       : { type: 'stateDenied', denial, needsTicket: needsTicket(cluster, loss) }
-  const isBlind = nameNodes.every(({ state, isHere }) => !state && !isHere)
+  const isBlind = nameNodes.every(node => !stateOf(node) && !node.isHere)
   return [isBlind ? { ...reason, risk: 'unverified' } : reason]
 }
 
 /** A command logs in by itself only with the keytab of a NameNode or a JournalNode of its host. */
-function needsTicket({ usesKerberos, nameservices }: ClusterStanding, loss: Loss): boolean {
-  if (!usesKerberos || traitsOf(loss).isRemote) return false
-  const owners = nameservices.flatMap(({ nameNodes, journalnode = [] }) => [
-    ...nameNodes,
-    ...journalnode,
-  ])
+function needsTicket({ nameservices }: Observation, loss: Loss): boolean {
+  if (!nameservices[0]?.caller?.usesKerberos || traitsOf(loss).isRemote) return false
+  const owners = nameservices.flatMap(facts => [...facts.nameNodes, ...seatsOf(facts)])
   return !owners.some(({ isHere }) => isHere)
 }
 
-export function requireService(nameservice: NameserviceStanding): readonly Reason[] {
-  return listActive(nameservice).flatMap(({ id, whyNotServing: why }) =>
-    why ? { type: 'notServing', id, why } : [],
-  )
+export function requireService(facts: StopFacts): readonly Reason[] {
+  return listActive(facts).flatMap(node => {
+    const why = findWhyNotServing(node)
+    return why ? { type: 'notServing', id: node.id, why } : []
+  })
 }
 
-export function requireHealthCheck(nameservice: NameserviceStanding): readonly Reason[] {
-  return listActive(nameservice)
-    .filter(({ isHealthHidden }) => isHealthHidden)
+export function requireHealthCheck(facts: StopFacts): readonly Reason[] {
+  return listActive(facts)
+    .filter(({ health }) => health.kind === 'withheld')
     .map(({ id }) => ({ type: 'healthDenied', id }))
 }
 
-export function requireFinalized({ nameNodes }: NameserviceStanding): readonly Reason[] {
+export function requireFinalized({ nameNodes }: StopFacts): readonly Reason[] {
   return nameNodes.some(({ isUpgrading }) => isUpgrading) ? [{ type: 'upgrading' }] : []
 }
 
-export function keepActive(
-  nameservice: NameserviceStanding,
-  loss: Loss,
-  cluster: ClusterStanding,
-): readonly Reason[] {
+export function keepActive(facts: StopFacts, loss: Loss, cluster: Observation): readonly Reason[] {
   if (!stopsRole(loss)) return []
-  const handover = findHandover(nameservice, cluster)
-  return nameservice.nameNodes
-    .filter(node => node.isHere && hasRole(node))
-    .map(({ id }) => ({ type: 'activeHere', kind: 'active', id, handover }))
+  return facts.nameNodes
+    .filter(node => node.isHere && hasRole(facts, node))
+    .map(({ id }) => ({
+      type: 'activeHere',
+      kind: 'active',
+      id,
+      handover: findHandover(facts, cluster),
+    }))
 }
 
-function findHandover({ nameNodes }: NameserviceStanding, { isInPods }: ClusterStanding): Handover {
-  const others = nameNodes.filter(node => !node.isHere)
+function findHandover(facts: StopFacts, { nameservices }: Observation): Handover {
+  const others = facts.nameNodes.filter(node => !node.isHere)
   if (others.length === 0) return { way: 'noOtherHost' }
   const observer = others.every(node => node.observer) ? others[0]?.observer : undefined
   if (observer !== undefined) return { way: 'onlyObservers', observer }
-  if (!others.some(canTakeOver)) return { way: 'noneReady' }
+  if (!others.some(node => canTakeOver(facts, node))) return { way: 'noneReady' }
   if (!others.some(({ controller }) => controller)) return { way: 'manual' }
-  return { way: isInPods ? 'switchoverInPod' : 'switchover' }
+  return { way: nameservices.some(runsInPods) ? 'switchoverInPod' : 'switchover' }
 }
 
 /** A NameNode must be known to restart in the state that it has now. */
-export function keepState({ nameNodes }: NameserviceStanding, { parts }: Loss): readonly Reason[] {
+export function keepState(facts: StopFacts, { parts }: Loss): readonly Reason[] {
   if (!parts.includes('namenode')) return []
-  const own = nameNodes.filter(node => node.isHere && !hasRole(node))
-  return own.flatMap(({ id, state, fault, observer }): readonly Reason[] => {
-    if (state === undefined) return [{ type: 'stateUnknown', id, fault }]
+  const own = facts.nameNodes.filter(node => node.isHere && !hasRole(facts, node))
+  return own.flatMap((node): readonly Reason[] => {
+    const { id, observer } = node
+    if (stateOf(node) === undefined)
+      return [{ type: 'stateUnknown', id, fault: findNameNodeFault(facts, node) }]
     if (observer === undefined || observer.startsAsObserver) return []
     return [{ type: 'observerRestarts', kind: 'unsupported', id, observer }]
   })
 }
 
 export function keepLastDataNode(
-  { dataNodes = [] }: NameserviceStanding,
+  { liveDataNodes: dataNodes = [] }: StopFacts,
   loss: Loss,
 ): readonly Reason[] {
   const { isWholeHost, running = [] } = loss
@@ -99,17 +101,14 @@ export function keepLastDataNode(
   return [{ type: 'lastDataNode', kind: 'datanode' }]
 }
 
-export function keepSuccessor(
-  { nameNodes }: NameserviceStanding,
-  { successor }: Loss,
-): readonly Reason[] {
+export function keepSuccessor({ nameNodes }: StopFacts, { successor }: Loss): readonly Reason[] {
   return nameNodes
     .filter(({ id, isHere }) => id === successor && isHere)
     .map(({ id }) => ({ type: 'successorHere', id }))
 }
 
 export function keepSingleNameNodes(
-  { singleNameNodes = [] }: ClusterStanding,
+  { singleNameNodes = [] }: Observation,
   loss: Loss,
 ): readonly Reason[] {
   if (!loss.parts.includes('namenode')) return []
@@ -121,18 +120,10 @@ export function keepSingleNameNodes(
   })
 }
 
-export function listActive({ nameNodes }: NameserviceStanding): readonly NameNodeStanding[] {
-  return nameNodes.filter(({ state }) => state === 'active')
-}
-
 export function stopsRole({ parts }: Loss): boolean {
   return parts.includes('namenode') || parts.includes('zkfc')
 }
 
-export function canTakeOver({ state, fault, controller }: NameNodeStanding): boolean {
-  return state === 'standby' && fault === undefined && controller?.fault === undefined
-}
-
-function hasRole({ state, controller }: NameNodeStanding): boolean {
-  return state === 'active' || controller?.holdsLock === true
+export function hasRole(facts: StopFacts, node: NameNodeFacts): boolean {
+  return stateOf(node) === 'active' || holdsLock(facts, node)
 }

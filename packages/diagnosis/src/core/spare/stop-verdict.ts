@@ -1,17 +1,23 @@
 /** The answer of `baton ok-to-stop`: which parts stop, what remains, and what was not judged. */
 import { PARTS } from '../standing/standing.ts'
-import { QUORUMS } from '../facts/member-list.ts'
-import type {
-  ClusterStanding,
-  NameserviceStanding,
-  OtherJournal,
-  Part,
-} from '../standing/standing.ts'
+import type { Part } from '../standing/standing.ts'
 import type { Loss } from './loss.ts'
 import { findAssumptions, findReasons } from './needs.ts'
 import type { Count, Reason, Remark } from './reasons.ts'
-import { canTakeOver, listActive, stopsRole } from './roles.ts'
+import { stopsRole } from './roles.ts'
 import { countLeft, tally, type Quorum } from './tally.ts'
+import {
+  seatsOf,
+  type Observation,
+  type OtherJournalReading,
+  type StopFacts,
+} from '../facts/observation.ts'
+import { runsInPods } from '../facts/pod-names.ts'
+import { allServers, listActive } from '../facts/answers.ts'
+import { canTakeOver } from './takeover.ts'
+import { judgeMembers, listUsedQuorums } from './quorums.ts'
+import { standingInJournal } from '../standing/journal-node.ts'
+import { isLeader } from '../standing/server.ts'
 
 export interface StopRequest extends Required<Pick<Loss, 'running'>> {
   /** Empty for the whole host. */
@@ -28,7 +34,7 @@ export interface StopDecision {
   readonly notJudged: readonly Remark[]
 }
 
-export function decideStop(cluster: ClusterStanding, request: StopRequest): StopDecision {
+export function decideStop(cluster: Observation, request: StopRequest): StopDecision {
   const { named, running, hasRouter = false } = request
   const isWholeHost = named.length === 0
   const parts = PARTS.filter(part =>
@@ -39,10 +45,10 @@ export function decideStop(cluster: ClusterStanding, request: StopRequest): Stop
     parts,
     isWholeHost,
     running,
-    isNodeUnknown: isWholeHost && cluster.isInPods,
+    isNodeUnknown: isWholeHost && cluster.nameservices.some(runsInPods),
   }
   const reasons = [...findUnnamed(cluster, loss, hasRouter), ...findReasons(cluster, loss)]
-  const names = cluster.nameservices.map(({ name }) => name)
+  const names = cluster.nameservices.map(({ nameservice }) => nameservice)
   const ofReplicas: readonly Remark[] = hasDataNode(cluster, loss)
     ? [{ type: 'replicas', nameservices: names }]
     : []
@@ -64,7 +70,7 @@ export function decideStop(cluster: ClusterStanding, request: StopRequest): Stop
 
 /** Counts the daemons of this kind that the cluster names with an address of this host. */
 function countHere(
-  { nameservices, otherJournals, singleNameNodes = [] }: ClusterStanding,
+  { nameservices, otherJournals, singleNameNodes = [] }: Observation,
   part: Part,
 ): number {
   const nameNodes = nameservices.flatMap(one => one.nameNodes)
@@ -74,17 +80,14 @@ function countHere(
       ...singleNameNodes.flatMap(({ address }) => (address ? { address, isHere: true } : [])),
     ],
     zkfc: nameNodes.filter(({ controller }) => controller),
-    server: nameservices.flatMap(one => one.server ?? []),
-    journalnode: [
-      ...nameservices.flatMap(one => one.journalnode ?? []),
-      ...otherJournals.flatMap(one => one.members),
-    ],
+    server: nameservices.flatMap(allServers),
+    journalnode: [...nameservices.flatMap(seatsOf), ...otherJournals.flatMap(one => one.seats)],
   }
   return new Set(daemons[part].filter(({ isHere }) => isHere).map(({ address }) => address)).size
 }
 
 /** The stop of a daemon that the cluster does not name would count for nothing. */
-function findUnnamed(cluster: ClusterStanding, loss: Loss, hasRouter: boolean): readonly Reason[] {
+function findUnnamed(cluster: Observation, loss: Loss, hasRouter: boolean): readonly Reason[] {
   const { parts, isWholeHost, running = [] } = loss
   const kind = 'unseen'
   // An unnamed ZooKeeper may belong to another application. `tally` counts it as a lost member.
@@ -105,27 +108,27 @@ function findUnnamed(cluster: ClusterStanding, loss: Loss, hasRouter: boolean): 
   })
 }
 
-function hasDataNode({ nameservices }: ClusterStanding, { running = [] }: Loss): boolean {
-  const listed = nameservices.flatMap(({ dataNodes = [] }) => dataNodes)
+function hasDataNode({ nameservices }: Observation, { running = [] }: Loss): boolean {
+  const listed = nameservices.flatMap(({ liveDataNodes = [] }) => liveDataNodes)
   return running.includes('datanode') || listed.some(({ isHere }) => isHere)
 }
 
-function findRest(nameservice: NameserviceStanding, loss: Loss): Remark {
-  const { name, nameNodes } = nameservice
+function findRest(facts: StopFacts, loss: Loss): Remark {
+  const { nameservice: name, nameNodes, lists } = facts
   const standbys = nameNodes
-    .filter(node => canTakeOver(node) && !(stopsRole(loss) && node.isHere))
+    .filter(node => canTakeOver(facts, node) && !(stopsRole(loss) && node.isHere))
     .map(({ id }) => id)
-  const counts = QUORUMS.flatMap(part => {
-    const members = nameservice[part]
-    const list = nameservice.lists?.find(one => one.part === part && one.party === 'server')
-    return members ? countRest({ part, members, list }, loss) : []
+  const counts = listUsedQuorums(facts).map(part => {
+    const list = lists?.find(one => one.part === part && one.party === 'server')
+    return countRest({ part, members: judgeMembers(part, facts, loss), list }, loss)
   })
-  return { type: 'nameserviceLeft', name, active: listActive(nameservice)[0]?.id, standbys, counts }
+  return { type: 'nameserviceLeft', name, active: listActive(facts)[0]?.id, standbys, counts }
 }
 
-function findRestOfJournal({ id, members, writer }: OtherJournal, loss: Loss): readonly Remark[] {
-  if (writer === 'abandoned') return []
-  return [{ type: 'journalLeft', id, count: countRest({ part: 'journalnode', members }, loss) }]
+function findRestOfJournal(journal: OtherJournalReading, loss: Loss): readonly Remark[] {
+  if (journal.writer === 'abandoned') return []
+  const count = countRest({ part: 'journalnode', members: standingInJournal(journal) }, loss)
+  return [{ type: 'journalLeft', id: journal.id, count }]
 }
 
 function countRest(quorum: Quorum, loss: Loss): Count {
@@ -134,22 +137,21 @@ function countRest(quorum: Quorum, loss: Loss): Count {
 }
 
 /** Notes if this host's NameNode would not be an observer after its stop. */
-function findReturn({ name: nameservice, nameNodes }: NameserviceStanding): readonly Remark[] {
+function findReturn({ nameservice, nameNodes }: StopFacts): readonly Remark[] {
   return nameNodes.flatMap(({ id, isHere, observer }): readonly Remark[] => {
     if (!isHere || observer === undefined || observer.startsAsObserver) return []
     return [{ type: 'observerReturns', nameservice, id, observer }]
   })
 }
 
-function findHiddenHealth(nameservice: NameserviceStanding): readonly Remark[] {
-  return listActive(nameservice)
-    .filter(({ isHealthHidden }) => isHealthHidden)
-    .map(({ id }) => ({ type: 'healthHidden', nameservice: nameservice.name, id }))
+function findHiddenHealth(facts: StopFacts): readonly Remark[] {
+  return listActive(facts)
+    .filter(({ health }) => health.kind === 'withheld')
+    .map(({ id }) => ({ type: 'healthHidden', nameservice: facts.nameservice, id }))
 }
 
-function listLimits({ nameservices, mayKeepMore }: ClusterStanding, loss: Loss): readonly Remark[] {
-  const servers = nameservices.flatMap(({ server = [] }) => server)
-  const hasLeader = servers.some(({ isHere, isLeader }) => isHere && isLeader)
+function listLimits({ nameservices, mayKeepMore }: Observation, loss: Loss): readonly Remark[] {
+  const hasLeader = nameservices.flatMap(allServers).some(one => one.isHere && isLeader(one))
   const limits: readonly (Remark | false)[] = [
     loss.isNodeUnknown === true && { type: 'activePod' },
     loss.parts.includes('server') && hasLeader && { type: 'election' },
@@ -159,7 +161,7 @@ function listLimits({ nameservices, mayKeepMore }: ClusterStanding, loss: Loss):
   return limits.filter(limit => limit !== false)
 }
 
-function findUnjudged({ id, writer }: OtherJournal): readonly Remark[] {
+function findUnjudged({ id, writer }: OtherJournalReading): readonly Remark[] {
   if (writer === 'asked') return []
   return [{ type: writer === 'abandoned' ? 'abandonedJournal' : 'journalWithoutWriter', id }]
 }

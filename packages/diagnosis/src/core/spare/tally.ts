@@ -77,7 +77,7 @@ function mayHideOne({ part, members }: Quorum, out: readonly Voter[], loss: Loss
   return traitsOf(loss).isRemote ? lacksMember : (loss.running ?? []).includes(part)
 }
 
-const UNASKED = { isHere: false, isBaton: undefined, isVoter: true, isUnsure: true }
+const UNASKED = { isHere: false, isVoter: true, isUnsure: true }
 
 function listVoters({ part, members, list }: Quorum): readonly Voter[] {
   if (list === undefined) return members.filter(({ isVoter }) => isVoter)

@@ -1,6 +1,6 @@
 /** Compares the answers of the servers in `ha.zookeeper.quorum`, which must be one ensemble. */
-import { valueOf } from '../facts/answers.ts'
-import type { CoordinationServerFacts, Gap } from '../facts/facts.ts'
+import { hostOf, portOf, valueOf } from '../facts/answers.ts'
+import type { CoordinationServerFacts, Gap, NameserviceFacts } from '../facts/facts.ts'
 
 export function isStandalone({ answer }: CoordinationServerFacts): boolean {
   return valueOf(answer)?.mode === 'standalone'
@@ -35,4 +35,35 @@ function listZxids(
     const { zxid = '' } = valueOf(answer) ?? {}
     return /^0x[\da-f]+$/.test(zxid) ? { address, zxid: BigInt(zxid) } : []
   })
+}
+
+export function describeSplit(facts: NameserviceFacts): string | undefined {
+  const { listed = [], gap, areInStep = false } = facts.ensemble ?? {}
+  const standalone = listed.filter(isStandalone)
+  const [alone] = standalone
+  if (alone === undefined) {
+    return (
+      gap &&
+      `the writes of ${gap.ahead} do not reach ${gap.behind.join(', ')}, so they are in separate ensembles`
+    )
+  }
+  const isRival = (other: CoordinationServerFacts): boolean =>
+    other.answer.kind === 'answered' &&
+    !haveSameAddress(facts, other, alone) &&
+    !(areInStep && isStandalone(other))
+  if (gap === undefined && !listed.some(isRival)) return undefined
+  return `${joinAddresses(standalone)} ${standalone.length === 1 ? 'runs' : 'run'} standalone, apart from the other servers`
+}
+
+export function haveSameAddress(
+  { hosts = [] }: NameserviceFacts,
+  { address: one }: CoordinationServerFacts,
+  { address: other }: CoordinationServerFacts,
+): boolean {
+  const aliases = hosts.find(({ names }) => names.includes(hostOf(one)))?.names ?? [hostOf(one)]
+  return portOf(one) === portOf(other) && aliases.includes(hostOf(other))
+}
+
+export function joinAddresses(servers: readonly CoordinationServerFacts[]): string {
+  return servers.map(({ address }) => address).join(', ')
 }

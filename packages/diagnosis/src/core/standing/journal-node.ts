@@ -2,9 +2,22 @@
  * Decides whether a JournalNode counts for a majority. `findJournalFault` judges its own answer. That
  * is enough for a new writer. Before a stop, it must also be proven to take the next edit.
  */
-import { valueOf, whyNot } from '../facts/answers.ts'
-import type { JournalFault, JournalNodeFacts } from '../facts/facts.ts'
-import type { JournalReading, JournalSeat } from '../facts/observation.ts'
+import {
+  allJournalNodes,
+  isActive,
+  listActive,
+  reportOf,
+  valueOf,
+  whyNot,
+} from '../facts/answers.ts'
+import type { JournalFault, JournalNodeFacts, NameserviceFacts } from '../facts/facts.ts'
+import {
+  beanOf,
+  txidOf,
+  type JournalReading,
+  type JournalSeat,
+  type StopFacts,
+} from '../facts/observation.ts'
 import type { MemberStanding } from './standing.ts'
 
 interface FaultKind {
@@ -76,6 +89,20 @@ export function isMissing({ answer }: JournalNodeFacts): boolean {
   return answer.kind === 'silent' || (answer.kind === 'answered' && answer.value === null)
 }
 
+/** Says which JournalNodes would accept a NameNode that takes over. One that denies the caller counts. */
+export function standingForNewWriter(facts: NameserviceFacts): readonly MemberStanding[] {
+  const active = facts.nameNodes.find(isActive)
+  const written = facts.lists?.find(
+    list => list.party === 'namenode' && list.name === active?.id && !list.unknown,
+  )
+  return allJournalNodes(facts).map(node => ({
+    address: node.address,
+    isHere: node.isHere === true,
+    isVoter: written?.addresses.includes(node.address) ?? true,
+    ...(refusesNewWriter(node) && { fault: 'would not accept a new writer' }),
+  }))
+}
+
 type Objection = Pick<MemberStanding, 'fault' | 'doubt' | 'isJoining' | 'isCutOff' | 'isRefusing'>
 
 interface WrittenJournal extends JournalReading {
@@ -90,30 +117,22 @@ const NO_EDIT = 'was not seen to take an edit'
  * Says which JournalNodes would take the next edit. The active NameNode chooses to which of them it
  * writes, but its report is only as new as its last write. So a JournalNode must also be seen to run,
  * without a restart since then. Both facts come from `/jmx`, because with Kerberos a JournalNode answers
- * calls only from NameNodes. `before` has the members of a poll that has just ended.
+ * calls only from NameNodes.
  */
-export function standingOfJournalNodes(
-  journal: WrittenJournal,
-  before: readonly MemberStanding[] = [],
-): readonly MemberStanding[] {
-  return journal.seats.map(seat => {
-    const { address, isHere, called, metrics, channel } = seat
-    const isSeen = called?.answer.kind === 'withheld' || (!called && metrics.kind === 'answered')
-    const lastTxid = isSeen ? channel?.writtenTxid : called && valueOf(called.answer)?.lastTxid
-    const earlierTxid = before.find(one => one.address === address)?.lastTxid ?? Infinity
-    const software = valueOf(metrics)?.software ?? called?.software
-    const isHidden = !software?.implementation && called?.answer.kind === 'withheld'
-    return {
-      address,
-      isHere,
-      isBaton: isHidden ? undefined : software?.implementation === 'baton',
-      isVoter: journal.report?.kind !== 'answered' || channel !== undefined,
-      ...(lastTxid !== undefined && { lastTxid }),
-      ...(findOwnFault(seat) ??
-        findWritersFault(seat) ??
-        findMissingProof(seat, journal, (lastTxid ?? 0) > earlierTxid)),
-    }
-  })
+export function standingInJournal(journal: WrittenJournal): readonly MemberStanding[] {
+  return journal.seats.map(seat => ({
+    address: seat.address,
+    isHere: seat.isHere,
+    isVoter: journal.report?.kind !== 'answered' || seat.channel !== undefined,
+    ...(findOwnFault(seat) ?? findWritersFault(seat) ?? findMissingProof(seat, journal)),
+  }))
+}
+
+/** Like `standingInJournal`, for the journal of a nameservice. */
+export function standingOfJournalNodes(facts: StopFacts): readonly MemberStanding[] {
+  const lease = reportOf(listActive(facts)[0]?.controller)?.lease
+  const leaseMs = lease?.marksProbes && lease.problem === '' ? lease.leaseMs : undefined
+  return facts.journal ? standingInJournal({ ...facts.journal, leaseMs }) : []
 }
 
 /** Returns the fault that the JournalNode's answer to a call shows. */
@@ -135,14 +154,10 @@ function findWritersFault({ channel, isBehind }: JournalSeat): Objection | undef
   return isBehind ? { fault: LAGS, isJoining: true } : undefined
 }
 
-function findMissingProof(
-  seat: JournalSeat,
-  journal: WrittenJournal,
-  hasGrown: boolean,
-): Objection {
+function findMissingProof(seat: JournalSeat, journal: WrittenJournal): Objection {
   const { id, report, leaseMs = Infinity } = journal
   const told = seat.called && valueOf(seat.called.answer)
-  const own = valueOf(seat.metrics)?.journals.get(id)
+  const own = beanOf(seat.metrics, id)
   if (own?.hasDiskFault) return { fault: 'cannot write to its disk' }
   if (own?.hasLeftSegment && !told) return { fault: JOURNAL_FAULTS.leftSegment.text }
   if (own && own.leaseProbeAgeMs > leaseMs)
@@ -152,6 +167,7 @@ function findMissingProof(
   // Without a writer, there is no edit to miss.
   if (told && report === undefined) return {}
   if (hidden !== undefined) {
+    const hasGrown = (txidOf(seat) ?? 0) > (seat.earlierTxid ?? Infinity)
     if (hasGrown && own?.batchCount !== 0) return {}
     return told
       ? { doubt: `${NO_EDIT}, and ${hidden}`, isJoining: true }

@@ -1,7 +1,8 @@
 /** Decides whether a coordination server counts for a quorum. The servers' lists say which of them vote. */
-import { valueOf, whyNot } from '../facts/answers.ts'
-import type { CoordinationServerFacts } from '../facts/facts.ts'
+import { allServers, valueOf, whyNot } from '../facts/answers.ts'
+import type { CoordinationServerFacts, NameserviceFacts } from '../facts/facts.ts'
 import type { MemberStanding } from './standing.ts'
+import { describeSplit } from './ensemble.ts'
 
 export type ServerFault =
   | 'silent'
@@ -42,30 +43,44 @@ export function mayServe(server: CoordinationServerFacts): boolean {
   return server.answer.kind === 'withheld' || isServing(server)
 }
 
+export function isLeader({ answer }: CoordinationServerFacts): boolean {
+  return valueOf(answer)?.mode === 'leader'
+}
+
 /** True if a coordination server cannot store writes, although it may answer. */
 export function hasDiskFault({ isDiskFull, isDiskHung }: CoordinationServerFacts): boolean {
   return isDiskFull === true || isDiskHung === true
 }
 
-export function standingOfServers(
-  servers: readonly CoordinationServerFacts[],
-  isHere: (server: CoordinationServerFacts) => boolean,
-  isSplit = false,
+/** Says which servers are proven to serve one ensemble. */
+export function standingOfServers(facts: NameserviceFacts): readonly MemberStanding[] {
+  const ifSplit = describeSplit(facts) && 'may belong to another ensemble'
+  return judgeEach(facts, (_, fault) => fault ?? ifSplit)
+}
+
+/** Counts all servers except those for which `isOut` is true. */
+export function standingWithout(
+  facts: NameserviceFacts,
+  isOut: (server: CoordinationServerFacts) => boolean,
 ): readonly MemberStanding[] {
+  return judgeEach(facts, (server, fault = 'does not serve') => (isOut(server) ? fault : undefined))
+}
+
+function judgeEach(
+  facts: NameserviceFacts,
+  decide: (server: CoordinationServerFacts, ownFault: string | undefined) => string | undefined,
+): readonly MemberStanding[] {
+  const servers = allServers(facts)
   const voters = servers.filter(({ answer }) => valueOf(answer)?.mode !== 'observer')
-  return servers.map((server): MemberStanding => {
-    const { address, software, answer, isUnlisted } = server
+  return servers.map(server => {
+    const { address, isHere = false, answer } = server
+    const fault = decide(server, describeFault(server, voters.length))
     const isRefusing = answer.kind === 'withheld'
-    const fault =
-      describeFault(server, voters.length) ?? (isSplit && 'may belong to another ensemble')
     return {
       address,
-      isHere: isHere(server),
-      isBaton: isRefusing ? undefined : software?.implementation === 'baton',
+      isHere,
       isVoter: voters.includes(server),
-      isLeader: valueOf(answer)?.mode === 'leader',
       isRefusing,
-      ...(isUnlisted && { isUnlisted }),
       ...(fault && { fault }),
     }
   })

@@ -5,7 +5,7 @@ import { NO_ANSWER, REFUSED } from '../../facts/facts.ts'
 import { chooseConfig } from './leader-list.ts'
 import { findObstacles, listAssumptions } from '../../spare-text/verdicts.ts'
 import { listServerLists } from './server-lists.ts'
-import { standingOfServers } from '../../standing/server.ts'
+import { nn1 } from '../../../../test/status-fixtures.ts'
 
 const tell = value => ({ kind: 'answered', value })
 const lines = (hosts, more = '') =>
@@ -36,6 +36,7 @@ const HEAVY_OBSERVER = lines('h1 h2 h3', `${OBSERVER}weight.4=1`)
 function cluster(configs, lost, isConfirmed = true) {
   const servers = configs.map((config, at) => ({
     address: `h${at + 1}:2181`,
+    isHere: `h${at + 1}` === lost,
     answer: config === null ? REFUSED : tell({ mode: at === 0 ? 'leader' : 'follower' }),
     own:
       typeof config === 'string'
@@ -44,8 +45,8 @@ function cluster(configs, lost, isConfirmed = true) {
   }))
   const isSameHost = (one, other) => hostOf(one) === hostOf(other)
   const nameservice = {
-    nameNodes: [{ id: 'nn', state: 'active' }],
-    server: standingOfServers(servers, ({ address }) => hostOf(address) === lost),
+    nameNodes: [nn1],
+    coordinationServers: servers,
     lists: listServerLists(servers, '', { isSameHost }),
   }
   return { nameservices: [nameservice], otherJournals: [] }

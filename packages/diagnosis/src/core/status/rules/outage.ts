@@ -42,13 +42,14 @@ import {
 import { adviseOnElection, adviseSecondLook } from './idle-controller.ts'
 import { warnOfHeldReports } from './old-image.ts'
 import { adviseOnObserver } from './observers.ts'
-import { describeStrayLock, STRAY_LOCK } from './one-election.ts'
+import { STRAY_LOCK } from './one-election.ts'
 import { adviseOnSafeModePause } from './safe-mode-pause.ts'
 import { defineRules, referToOthers, type FindingOf, type Found } from './rule.ts'
 import { adviseOnSilence, answersItsController, waitForDump } from './silent-name-node.ts'
 import { listAnswers } from '../evidence/evidence.ts'
 import { isFailoverPaused, listCandidates } from '../takeover/candidates.ts'
 import { isJournalLost, isNewWriterRefused } from '../../spare/journal-majority.ts'
+import { describeStrayLock } from '../../standing/lock.ts'
 
 export const FORCED =
   'use haadmin -transitionToActive with --forcemanual or --forceactive, or -failover with --forceactive:' +

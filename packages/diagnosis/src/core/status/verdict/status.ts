@@ -47,10 +47,11 @@ import {
 } from '../../standing/readiness.ts'
 import type { Finding } from '../rules/index.ts'
 import { putFaultsFirst } from '../findings/standing-advice.ts'
-import { describeStrayLock } from '../rules/one-election.ts'
 import { findHindered, lacksServerQuorum } from '../takeover/takeover-quorums.ts'
 import { decideVerdict, type Verdict } from './verdict.ts'
 import { reconcile } from '../evidence/reconcile.ts'
+import { findOwnLock } from '../../standing/lock.ts'
+import { judgeReadiness } from '../../spare/takeover.ts'
 
 export interface NameserviceStatus {
   readonly nameservice: string
@@ -274,7 +275,10 @@ function nameNodeStatus(facts: NameserviceFacts, node: NameNodeFacts): NameNodeS
   const { id, address, status, health, safeMode, lastTxid, controller, dataNodes } = node
   const [active, second] = listActive(facts)
   const takeover = takeoverBy(node, facts) ?? null
-  const { ofList, obstacle, isReady } = judgeReadiness(facts, node)
+  const { isCertain, text = '' } = findHindered(facts).get(id) ?? {}
+  // The obstacle in the NameNode's own list of JournalNodes.
+  const ofList = isCertain ? ({ kind: 'journalNodes', text } as const) : null
+  const lock = findOwnLock(facts, node)
   return {
     id,
     address,
@@ -285,8 +289,8 @@ function nameNodeStatus(facts: NameserviceFacts, node: NameNodeFacts): NameNodeS
     ...(isRefused(status) && { refusesConnections: true }),
     ...(node.service?.stall && { stall: node.service.stall }),
     ...(causeOf(status) === 'withoutHa' && { isWithoutHa: true }),
-    isReady,
-    obstacle,
+    isReady: judgeReadiness(facts, node),
+    obstacle: whyNotReady(node, facts) ?? ofList,
     takeover:
       takeover && ofList
         ? { ...takeover, isPossible: false, obstacles: [...takeover.obstacles, ofList] }
@@ -309,34 +313,12 @@ function nameNodeStatus(facts: NameserviceFacts, node: NameNodeFacts): NameNodeS
             isAlive: controller.answer.kind === 'answered',
             ...(isDenied(facts, controller.denial) && { isDenied: true }),
             report: valueOf(controller.answer) ?? null,
-            lock: findOwnLock(facts, node),
+            lock: lock ? { session: lock.session, sinceMs: lock.sinceMs } : null,
           },
     fencing: fencingStatus(facts, id),
     fencingRuns: listFencingRuns(facts.nameNodes, id),
     ...silenceField(facts, status),
   }
-}
-
-/** `ofList` is the obstacle in the NameNode's own list of JournalNodes. */
-export function judgeReadiness(
-  facts: NameserviceFacts,
-  node: NameNodeFacts,
-): Pick<NameNodeStatus, 'obstacle' | 'isReady'> & { readonly ofList: Obstacle | null } {
-  const { state, readyToBecomeActive = null } = valueOf(node.status) ?? {}
-  const { isCertain, text = '' } = findHindered(facts).get(node.id) ?? {}
-  const ofList = isCertain ? ({ kind: 'journalNodes', text } as const) : null
-  const obstacle = whyNotReady(node, facts) ?? ofList
-  const isUnfit = state === 'standby' && obstacle !== null
-  return { ofList, obstacle, isReady: isUnfit ? false : readyToBecomeActive }
-}
-
-export function findOwnLock(
-  facts: NameserviceFacts,
-  { id }: NameNodeFacts,
-): ControllerStatus['lock'] {
-  const lock = electionOf(facts)?.lock
-  if (lock?.namenodeId !== id || describeStrayLock(facts) !== undefined) return null
-  return { session: lock.session, sinceMs: lock.sinceMs }
 }
 
 function fencingStatus({ nameNodes }: NameserviceFacts, id: string): FencingStatus | null {

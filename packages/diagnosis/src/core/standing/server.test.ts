@@ -1,4 +1,3 @@
-import { Configuration } from '@baton/hadoop'
 import { expect, test } from 'vitest'
 import {
   buildStatus,
@@ -8,17 +7,12 @@ import {
   tell,
   well,
   withheld,
-} from '../../../../test/status-fixtures.ts'
-import { preflight } from '../../switchover/preflight.ts'
-import { standingOfCluster } from './cluster-standing.ts'
+} from '../../../test/status-fixtures.ts'
+import { preflight } from '../switchover/preflight.ts'
+import { standingOfServers } from './server.ts'
 
 function faultsOfServers(facts: object) {
-  const nameservices = [{ ...well, addressesHere: [], ...facts }]
-  const cluster = standingOfCluster(
-    { nameservices, otherJournals: [] },
-    Configuration.fromEntries([]),
-  )
-  return cluster.nameservices[0].server.map(({ fault }) => fault)
+  return standingOfServers({ ...well, ...facts }).map(({ fault }) => fault)
 }
 
 test('the servers of a split ensemble do not count before a stop, even if the status only reports a denial', () => {
