@@ -1,5 +1,5 @@
 import { CREATOR_ALL_ACL, CreateMode, wasCreated, ZooKeeper, ZooKeeperError } from '@baton/client'
-import { sleep, minuteText } from '@baton/runtime'
+import { every, minuteText, poll } from '@baton/runtime'
 import { readZkfcConfig, withTicketLogin, zooKeeperAccess } from '@baton/zkfc'
 import { isKerberosOn, promoteKeys } from '@baton/hadoop'
 import type { DrillTools } from './drill-tools.ts'
@@ -65,18 +65,19 @@ export class DrillLock {
     const options = { mode: CreateMode.ephemeral, ...acl, timeoutMs: WITHIN_MS }
     const take = (): Promise<boolean> => wasCreated(zookeeper.create(path, data, options))
     try {
-      let isOurs = await take()
-      if (!isOurs) {
+      if (!(await take())) {
         const { clock } = runtime
         const waitMs = freeWithinMs ?? sessionTimeoutMs + SESSION_ENDS_WITHIN_MS
         const endMs = clock.now() + waitMs
         const other = `another drill is under way on this cluster${await describeHolder(zookeeper, path)}`
         const seconds = Math.ceil(waitMs / 1_000)
         say(`${other}. Waiting up to ${seconds} s, in case it was killed and its lock expires`)
-        while (!isOurs && clock.now() < endMs) {
-          await sleep(clock, POLL_INTERVAL_MS)
-          isOurs = await take()
-        }
+        const isOurs = await poll(take, {
+          ...every(clock, POLL_INTERVAL_MS),
+          first: false,
+          limitMs: endMs - clock.now(),
+          isDone: Boolean,
+        })
         if (!isOurs) throw new Refusal(other)
       }
       return new DrillLock(zookeeper)

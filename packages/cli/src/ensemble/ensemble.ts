@@ -1,7 +1,7 @@
 /** `baton ensemble`: shows the membership of an ensemble, and changes it without downtime. */
 import { parseConnectString, ZooKeeperError } from '@baton/client'
 import type { ZooKeeper } from '@baton/client'
-import { sleep, softwareText, UNKNOWN_SOFTWARE } from '@baton/runtime'
+import { every, poll, softwareText, UNKNOWN_SOFTWARE } from '@baton/runtime'
 import { changedMembership, readQuorumText } from '@baton/server'
 import { readQuorumRule } from '@baton/server/membership'
 import type { QuorumVerifier, QuorumServer } from '@baton/server'
@@ -248,30 +248,30 @@ async function untilInSync(
   server: QuorumServer,
   { list, reach }: Membership & { readonly reach: ServerAccess },
 ): Promise<void> {
-  const { clock } = runtime
-  const endMs = clock.now() + SYNC_MS_MAX
+  const describe = (member: ListedServer) => problemOf(member) ?? 'it runs in standalone mode'
   let lastState = ''
-  for (;;) {
-    const member = await askMember(reach, server)
-    const mode = modeOf(member)
-    if (mode !== undefined && mode !== 'standalone') return
-    if (member.address === '') {
-      throw new UnusableArgument(
-        `server.${server.sid} has no client port:`,
-        'append ;2181 to the line',
-      )
-    }
-    const state = problemOf(member) ?? 'it runs in standalone mode'
-    if (member.answer.kind === 'silent' || mode === 'standalone' || clock.now() >= endMs) {
-      throw new CommandFailure(
-        `server ${server.sid} at ${member.address}: ${state}.`,
-        `Start it with a zoo.cfg that has its own line and those of the current servers (${formatIds(list)}), then run this again; nothing was changed`,
-      )
-    }
-    if (state !== lastState) io.progress(`Waiting for server ${server.sid}: ${state}\n`)
-    lastState = state
-    await sleep(clock, POLL_INTERVAL_MS)
+  const member = await poll(() => askMember(reach, server), {
+    ...every(runtime.clock, POLL_INTERVAL_MS),
+    limitMs: SYNC_MS_MAX,
+    isDone: one => modeOf(one) !== undefined || one.address === '' || one.answer.kind === 'silent',
+    onWait: one => {
+      const state = describe(one)
+      if (state !== lastState) io.progress(`Waiting for server ${server.sid}: ${state}\n`)
+      lastState = state
+    },
+  })
+  const mode = modeOf(member)
+  if (mode !== undefined && mode !== 'standalone') return
+  if (member.address === '') {
+    throw new UnusableArgument(
+      `server.${server.sid} has no client port:`,
+      'append ;2181 to the line',
+    )
   }
+  throw new CommandFailure(
+    `server ${server.sid} at ${member.address}: ${describe(member)}.`,
+    `Start it with a zoo.cfg that has its own line and those of the current servers (${formatIds(list)}), then run this again; nothing was changed`,
+  )
 }
 
 function formatIds({ servers }: QuorumVerifier): string {

@@ -11,7 +11,7 @@ import {
 import { batonCmd } from '@baton/hadoop/cluster-commands'
 import { needsHost } from '@baton/zkfc'
 import { confirm, requireOffered } from '@baton/hadoop'
-import { formatAddress, NetworkError, sleep } from '@baton/runtime'
+import { every, formatAddress, NetworkError, poll, sleep } from '@baton/runtime'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import { unlessInterrupted } from '../shared/io/cli-io.ts'
 import { queryCluster, queryStatuses, withWatches } from '../shared/cluster/watches.ts'
@@ -126,20 +126,24 @@ async function findDoubt(site: TestSite, subject: Subject): Promise<string | und
     : 'no NameNode answers as active now'
 }
 
-async function staysOpen(
+function staysOpen(
   { runtime: { clock, network } }: TestSite,
   { address }: Subject,
 ): Promise<boolean> {
-  const untilMs = clock.now() + CLOSES_WITHIN_MS
-  do {
+  const mayBeOpen = async (): Promise<boolean> => {
     try {
       const connection = await network.connect(address, { timeoutMs: CONNECT_TIMEOUT_MS })
       connection.destroy('the probe connection was accepted')
+      return true
     } catch (error) {
       if (!(error instanceof NetworkError)) throw error
-      if (error.code !== 'ECONNRESET') return false
+      return error.code === 'ECONNRESET'
     }
-    await sleep(clock, POLL_INTERVAL_MS)
-  } while (clock.now() < untilMs)
-  return true
+  }
+  return poll(mayBeOpen, {
+    ...every(clock, POLL_INTERVAL_MS),
+    // The last probe begins within the time.
+    limitMs: CLOSES_WITHIN_MS - POLL_INTERVAL_MS,
+    isDone: isOpen => !isOpen,
+  })
 }

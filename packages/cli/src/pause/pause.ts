@@ -2,7 +2,7 @@
 import { adviceOnRights } from '@baton/diagnosis/status'
 import { commandCompleter, isDenial, requireOffered } from '@baton/hadoop'
 import { batonCmd, batonCmdOnOne, inBackticks } from '@baton/hadoop/cluster-commands'
-import { minuteText, sleep, type Address } from '@baton/runtime'
+import { every, minuteText, poll, type Address } from '@baton/runtime'
 import {
   causeOfPause,
   describeEffectOfPause,
@@ -318,12 +318,12 @@ async function retry(io: CliIo, controllers: Controllers, given: Asked): Promise
     if (one.answer.kind === 'answered') return one
     return earlier !== undefined && isTrying(earlier) ? earlier : []
   })
-  const endMs = clock.now() + FOLLOW_MS
-  let found: readonly Answered[] = begun
-  while (found.some(isInProgress(begun)) && clock.now() < endMs) {
-    await sleep(clock, POLL_INTERVAL_MS)
-    found = await controllers.ask(askStatus, begun)
-  }
+  const found = await poll<readonly Answered[]>(() => controllers.ask(askStatus, begun), {
+    ...every(clock, POLL_INTERVAL_MS),
+    first: begun,
+    limitMs: FOLLOW_MS,
+    isDone: all => !all.some(isInProgress(begun)),
+  })
   const complete = commandCompleter(controllers.conf, controllers.nameservice)
   const outcomes = answered.map(one => {
     const isIt = ({ namenodeId }: Controller): boolean => namenodeId === one.namenodeId

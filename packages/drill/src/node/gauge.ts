@@ -1,5 +1,6 @@
 /** Measures the effect of a fault, both on the demo cluster and on a real one. */
 import { setTimeout as sleep } from 'node:timers/promises'
+import { poll } from '@baton/runtime'
 import type { ControllerEvent, PhaseTotals } from '@baton/zkfc'
 import { until, type Condition } from '@baton/runtime/node/until'
 import {
@@ -120,15 +121,14 @@ export class Gauge<Id extends string> {
 
   /** A NameNode takes writes before its controller has confirmed the failover and recorded its end. */
   async #awaitPhases(faultAt: number): Promise<PhaseTotals> {
-    const deadline = performance.now() + REPORT_WITHIN_MS
-    for (;;) {
-      const events = await this.#instruments.events()
-      const times = measurePhases(events, faultAt)
+    const events = await poll(() => this.#instruments.events(), {
+      now: () => performance.now(),
+      pause: () => this.quietFor(FLOWING_MS),
+      limitMs: REPORT_WITHIN_MS,
       // Hadoop's controllers have no events at all.
-      const isFinal = times.activationMs !== undefined || events.length === 0
-      if (isFinal || performance.now() > deadline) return times
-      await this.quietFor(FLOWING_MS)
-    }
+      isDone: all => all.length === 0 || measurePhases(all, faultAt).activationMs !== undefined,
+    })
+    return measurePhases(events, faultAt)
   }
 
   /**

@@ -1,5 +1,5 @@
 /** Finds out whether a NameNode is in safe mode, and why. */
-import { sleep } from '@baton/runtime'
+import { every, poll } from '@baton/runtime'
 import type { Address } from '@baton/runtime'
 import { IpcError, RemoteException } from '../ipc/index.ts'
 import type { IpcClient, IpcConnection } from '../ipc/index.ts'
@@ -68,11 +68,13 @@ export async function proveQueueEmpty(web: WebEndpoint, limitMs: number): Promis
   const { clock } = web.access
   const endMs = clock.now() + limitMs
   const firstStamp = await fetchMsSinceLoad(web, STAMP_MS)
-  let stamp = firstStamp
-  while (stamp !== undefined && stamp === firstStamp && clock.now() < endMs) {
-    await sleep(clock, RENEWAL_POLL_MS)
-    stamp = await fetchMsSinceLoad(web, STAMP_MS)
-  }
+  if (firstStamp === undefined) return false
+  const stamp = await poll(() => fetchMsSinceLoad(web, STAMP_MS), {
+    ...every(clock, RENEWAL_POLL_MS),
+    first: firstStamp,
+    limitMs: endMs - clock.now(),
+    isDone: one => one !== firstStamp,
+  })
   if (stamp === undefined || stamp === firstStamp) return false
   if ((await fetchPendingReportCount(web)) !== 0) return false
   const [liveCount = 0, deadCount, retiredCount] = await Promise.all([

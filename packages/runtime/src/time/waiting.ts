@@ -38,25 +38,46 @@ export function within<T>(
   })
 }
 
-export interface Polling<T> {
+interface Pace {
   readonly now: () => number
   /** Waits between two reads. */
   readonly pause: () => Promise<void>
+  /** If it has aborted by the end of a pause, no further read begins. */
+  readonly signal?: AbortSignal | undefined
+}
+
+export interface Polling<T> extends Pace {
   readonly limitMs: number
   readonly isDone: (result: T) => boolean
+  /** A result that the caller has just read. It replaces the first read. */
+  readonly first?: T
+  /** Gets each result that is followed by a pause. */
+  readonly onWait?: (result: T) => void
 }
 
 /** Repeats `read` until its result is done or the limit has passed, and returns the last result. */
 export async function poll<T>(
   read: () => Promise<T> | T,
-  { now, pause, limitMs, isDone }: Polling<T>,
+  { now, pause, signal, limitMs, isDone, first, onWait }: Polling<T>,
 ): Promise<T> {
   const endMs = now() + limitMs
-  for (;;) {
-    const result = await read()
-    if (isDone(result) || now() >= endMs) return result
+  let result = first ?? (await read())
+  while (!isDone(result) && now() < endMs) {
+    onWait?.(result)
     await pause()
+    if (signal?.aborted) break
+    result = await read()
   }
+  return result
+}
+
+/** Returns the pace for `poll` that pauses for `intervalMs` on a clock. */
+export function every(
+  clock: Pick<Clock, 'now' | 'after'>,
+  intervalMs: number,
+  signal?: AbortSignal,
+): Pace {
+  return { now: () => clock.now(), pause: () => sleep(clock, intervalMs, signal), signal }
 }
 
 /** Returns a function that runs tasks one at a time in call order, even if some of them fail. */

@@ -1,5 +1,6 @@
 /** Collects what a plan needs to know. Nothing here changes the host. */
 import { dirname } from 'node:path'
+import { poll } from '@baton/runtime'
 import { standingInJournal, standingOfJournalNodes, type Observation } from '@baton/diagnosis/spare'
 import { findDaemons, type Daemon } from '@baton/host/daemons/daemons'
 import type { Obstacle } from '@baton/host/access/obstacle'
@@ -166,12 +167,15 @@ async function readSettledView(
   asker: Identity,
 ): Promise<Observation | Failed> {
   const untilMs = host.now() + CATCH_UP_MS
-  for (;;) {
-    const isLast = host.now() >= untilMs
-    const view = await cluster.view(asker)
-    if (isLast || part !== 'journalnode' || !lacksJoiningMember(view)) return view
-    await host.sleep(POLL_MS)
-  }
+  const read = async () => ({ isLast: host.now() >= untilMs, view: await cluster.view(asker) })
+  const last = await poll(read, {
+    now: () => host.now(),
+    pause: () => host.sleep(POLL_MS),
+    // The last read has to begin after the time, and not only to end then.
+    limitMs: Infinity,
+    isDone: ({ isLast, view }) => isLast || part !== 'journalnode' || !lacksJoiningMember(view),
+  })
+  return last.view
 }
 
 function lacksJoiningMember(view: Observation | Failed): boolean {

@@ -3,6 +3,7 @@ import type { Observation } from '@baton/diagnosis/spare'
 import { openFilesOf, processesOf } from '@baton/host/daemons/daemons'
 import type { HostProcess } from '@baton/host/access/host-reader'
 import { unitOf } from '@baton/host/units/systemd'
+import { poll } from '@baton/runtime'
 import { CommandFailure } from '@baton/runtime/command-errors'
 import type { Host } from '../operations/host.ts'
 import type { Surroundings } from './cluster.ts'
@@ -48,7 +49,7 @@ export async function awaitSafeToStop(
   const asker = await identityForQueries(host, identity)
   // Without /jmx, an idle JournalNode does not show that a restart has left it out of the segment.
   let needsRoll = part === 'journalnode'
-  for (;;) {
+  const findReason = async (): Promise<Refusal | undefined> => {
     const lock =
       plan.lockServers.length === 0 ? undefined : await cluster.lock(plan.lockServers, 'take')
     const reasons: readonly Refusal[] = [
@@ -60,19 +61,19 @@ export async function awaitSafeToStop(
     ]
     const reason = reasons.find(({ risk }) => risk === undefined || !run.accepted.includes(risk))
     if (run.isInterrupted()) throw new Interruption()
-    if (reason === undefined) {
-      if (!needsRoll) return
-      await cluster.rollEdits(asker)
-      needsRoll = false
-      continue
-    }
-    if (host.now() >= untilMs) {
-      throw new CommandFailure(
-        `The ${NOUNS[part]} was not stopped. ${reason.text} ${reason.remedy}`,
-      )
-    }
-    await host.sleep(POLL_MS)
+    if (reason !== undefined || !needsRoll) return reason
+    await cluster.rollEdits(asker)
+    needsRoll = false
+    return findReason()
   }
+  const reason = await poll(findReason, {
+    now: () => host.now(),
+    pause: () => host.sleep(POLL_MS),
+    limitMs: untilMs - host.now(),
+    isDone: found => found === undefined,
+  })
+  if (reason === undefined) return
+  throw new CommandFailure(`The ${NOUNS[part]} was not stopped. ${reason.text} ${reason.remedy}`)
 }
 
 /**

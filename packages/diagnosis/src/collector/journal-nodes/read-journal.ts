@@ -1,6 +1,6 @@
 /** Asks the active NameNode and the JournalNodes who takes the edits of a journal. */
 import { JOURNAL_STATUS, parseChannels, type ReportedChannel } from '@baton/hadoop'
-import { maxOf, sleep } from '@baton/runtime'
+import { every, maxOf, poll } from '@baton/runtime'
 import { beanOf, type JournalReading, type JournalSeat } from '../../core/facts/observation.ts'
 import { valueOf } from '../../core/facts/answers.ts'
 import type { Answer } from '../../core/facts/facts.ts'
@@ -103,18 +103,19 @@ async function awaitChannels(
   tools: StopTools,
   url: string,
 ): Promise<{ readonly report: Answer<readonly ReportedChannel[]>; readonly dueTxid: number }> {
-  const { clock } = tools.runtime
-  const untilMs = clock.now() + CATCH_UP_MS
   let dueTxid = 0
-  for (;;) {
-    const report = await askChannels(tools, url)
+  const isSettled = (report: Answer<readonly ReportedChannel[]>): boolean => {
     const used = valueOf(report)?.filter(({ state }) => state !== 'skipped') ?? []
     dueTxid ||= Math.max(0, maxOf(used.map(({ writtenTxid }) => writtenTxid)))
     const isRolling = report.kind === 'withheld' && report.cause === 'starting'
-    const isSettled = !isRolling && used.every(({ writtenTxid }) => writtenTxid >= dueTxid)
-    if (isSettled || clock.now() >= untilMs) return { report, dueTxid }
-    await sleep(clock, POLL_MS)
+    return !isRolling && used.every(({ writtenTxid }) => writtenTxid >= dueTxid)
   }
+  const report = await poll(() => askChannels(tools, url), {
+    ...every(tools.runtime.clock, POLL_MS),
+    limitMs: CATCH_UP_MS,
+    isDone: isSettled,
+  })
+  return { report, dueTxid }
 }
 
 /** Without a NameNode's report, only the JournalNodes' txids show which of them is left behind. */
@@ -131,13 +132,16 @@ export function compareTxids(
   }
   const compared = seats.map(async seat => {
     const { address } = seat
-    let { metrics } = seat
-    const isCached = valueOf(metrics)?.software.implementation === 'java'
-    const untilMs = clock.now() + CATCH_UP_MS + (isCached ? CACHED_MS : 0)
-    while (!seat.isHere && lags(metrics) && clock.now() < untilMs) {
-      await sleep(clock, POLL_MS)
-      metrics = await askMetrics(tools, { address, knownUrl: webUrls.get(address) })
-    }
+    const isCached = valueOf(seat.metrics)?.software.implementation === 'java'
+    const metrics = await poll(
+      () => askMetrics(tools, { address, knownUrl: webUrls.get(address) }),
+      {
+        ...every(clock, POLL_MS),
+        first: seat.metrics,
+        limitMs: CATCH_UP_MS + (isCached ? CACHED_MS : 0),
+        isDone: one => seat.isHere || !lags(one),
+      },
+    )
     return { ...seat, metrics, isBehind: lags(metrics) }
   })
   return Promise.all(compared)
