@@ -1,4 +1,5 @@
 export * from './core/ensemble.ts'
+export { modeOf } from './core/facts/answers.ts'
 export type { ListedServer, Membership } from './core/facts/facts.ts'
 export {
   askEnsemble,

@@ -2,7 +2,7 @@
 import { maxOf } from '@baton/runtime'
 import type { QuorumVerifier } from '@baton/server'
 import { findServerFault, type ServerFault } from './standing/server.ts'
-import { valueOf, whyNot } from './facts/answers.ts'
+import { whyNot, zxidOf } from './facts/answers.ts'
 import type { ListedServer, Membership } from './facts/facts.ts'
 
 const PROBLEMS: Readonly<Record<Exclude<ServerFault, 'withheld'>, string>> = {
@@ -18,15 +18,6 @@ export function problemOf(server: ListedServer): string | undefined {
   if (server.doubt !== undefined) return server.doubt
   const fault = findServerFault(server)
   return fault === 'withheld' ? whyNot(server.answer) : fault && PROBLEMS[fault]
-}
-
-export function modeOf({ answer }: ListedServer): string | undefined {
-  return valueOf(answer)?.mode
-}
-
-export function zxidOf({ answer }: ListedServer): number | undefined {
-  const zxid = valueOf(answer)?.zxid
-  return zxid === undefined ? undefined : Number(zxid)
 }
 
 const COUNTER_RANGE = 2 ** 32

@@ -3,8 +3,8 @@ import { DEFAULT_PORT, ZooKeeperError, type ZooKeeper } from '@baton/client'
 import { formatAddress, parseAddress, type Address } from '@baton/runtime'
 import { CommandFailure } from '@baton/runtime/command-errors'
 import { isWildcard, readQuorumRule, type QuorumServer } from '@baton/server/membership'
-import { modeOf, problemOf, zxidOf } from '../../core/ensemble.ts'
-import { SIDS_IN_SESSIONS } from '../../core/status/evidence/server-lists.ts'
+import { problemOf } from '../../core/ensemble.ts'
+import { guessClientAddress, SIDS_IN_SESSIONS } from '../../core/status/evidence/server-lists.ts'
 import type { ListedServer, Membership } from '../../core/facts/facts.ts'
 import { AnswerCache } from '../answer-cache.ts'
 import { silent } from '../answer-of.ts'
@@ -18,6 +18,8 @@ import {
   type ServerAccess,
 } from './member-sessions.ts'
 import { compareLeaders, readZxidAfterSync, type ReadZxid, type Relation } from './same-leader.ts'
+import { modeOf, zxidOf } from '../../core/facts/answers.ts'
+import { isLeader } from '../../core/standing/server.ts'
 
 const PAUSES_MS = [2, 8, 40, 150]
 const NO_ADDRESS = {
@@ -125,7 +127,7 @@ async function readLeadersList(
   { list, members }: Membership,
   asked: string | undefined,
 ): Promise<string | undefined> {
-  const leader = members.find(one => modeOf(one) === 'leader')
+  const leader = members.find(isLeader)
   if (leader === undefined) return undefined
   const mayBeOld = leader.software?.implementation === 'java' && list.version === 0
   const running = mayBeOld ? await askRunningList(runtime, parseAddress(leader.address)) : undefined
@@ -294,15 +296,8 @@ export async function findClientAddresses(
   )
 }
 
-/**
- * Returns the client address from a server's `server.N` line. A wildcard host such as 0.0.0.0 is
- * replaced with the host of the server's quorum address, unless that is a wildcard too.
- */
-function configuredClientAddress({
-  clientAddress,
-  quorumAddress,
-}: QuorumServer): Address | undefined {
-  if (clientAddress === undefined) return undefined
-  const host = [clientAddress.host, quorumAddress.host].find(one => !isWildcard(one))
-  return host === undefined ? undefined : { host, port: clientAddress.port }
+/** Returns the client address in a server's `server.N` line, unless that line lacks its host or its port. */
+function configuredClientAddress(server: QuorumServer): Address | undefined {
+  const address = server.clientAddress && guessClientAddress(server, server.clientAddress.port)
+  return address && !isWildcard(address.host) ? address : undefined
 }

@@ -10,8 +10,7 @@
  */
 import { askWord, readSrvr, ZooKeeperError, type ZooKeeper } from '@baton/client'
 import { parseAddress, type Address, type Runtime } from '@baton/runtime'
-import { valueOf } from '../../core/facts/answers.ts'
-import { isServing } from '../../core/standing/server.ts'
+import { isLeader, isServing } from '../../core/standing/server.ts'
 import type { CoordinationServerFacts } from '../../core/facts/facts.ts'
 import type { AnswerCache } from '../answer-cache.ts'
 import { orError } from './or-error.ts'
@@ -41,7 +40,7 @@ export async function findDifferingTrees(
   { runtime, sessionAt, cache }: TreeTools,
   servers: readonly CoordinationServerFacts[],
 ): Promise<readonly string[]> {
-  const [leader, rival] = servers.filter(({ answer }) => valueOf(answer)?.mode === 'leader')
+  const [leader, rival] = servers.filter(isLeader)
   if (leader === undefined || rival !== undefined) return []
   const differs = async (server: CoordinationServerFacts): Promise<boolean> => {
     const hasApache = [server, leader].some(({ software }) => software?.implementation === 'java')

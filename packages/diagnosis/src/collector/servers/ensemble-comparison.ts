@@ -5,7 +5,6 @@
 import { withTls, ZooKeeper, ZooKeeperError } from '@baton/client'
 import { parseAddress, type Runtime } from '@baton/runtime'
 import { zooKeeperAccess, type ZooKeeperAccess } from '@baton/zkfc'
-import { valueOf } from '../../core/facts/answers.ts'
 import { isServing } from '../../core/standing/server.ts'
 import { findGap, hasRivalModes } from '../../core/standing/ensemble.ts'
 import {
@@ -17,6 +16,7 @@ import type { AnswerCache } from '../answer-cache.ts'
 import { askCoordinationServer } from './ask-coordination-server.ts'
 import { orError } from './or-error.ts'
 import { compareLeaders, readZxidAfterSync, type Relation } from './same-leader.ts'
+import { modeOf, zxidOf } from '../../core/facts/answers.ts'
 
 const PAUSES_MS = [200]
 const CLOSE_WITHIN_MS = 500
@@ -53,7 +53,7 @@ async function proveIfInDoubt(
   serving: readonly CoordinationServerFacts[],
   areRivals: boolean,
 ): Promise<Proof> {
-  const modes = serving.map(({ address, answer }) => address + valueOf(answer)?.mode).join()
+  const modes = serving.map(one => one.address + modeOf(one)).join()
   // A proof is reused unless a server changes its mode.
   const known = tools.cache.peek<Proof>('sameLeader', modes)
   if (known !== undefined) return known
@@ -77,7 +77,7 @@ async function prove(tools: ComparisonTools, addresses: readonly string[]): Prom
     const read = async (address: string): Promise<number> => {
       const session = synced.has(address) ? sessions.get(address) : undefined
       if (session !== undefined) return readZxidAfterSync(session, ANSWER_WITHIN_MS)
-      return Number(valueOf((await ask(tools, address)).answer)?.zxid ?? 0)
+      return zxidOf(await ask(tools, address)) ?? 0
     }
     // The end of a session is a write. It comes first, because a server may limit the connections.
     const renewSession = async (): Promise<void> => {

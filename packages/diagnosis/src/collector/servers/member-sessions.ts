@@ -1,7 +1,7 @@
 import { ZooKeeper, type BeginSaslLogin } from '@baton/client'
 import type { Address, Runtime } from '@baton/runtime'
 import type { OwnConfig } from '../../core/facts/facts.ts'
-import { serverIdOf } from './server-sessions.ts'
+import { toOwnConfig } from './server-sessions.ts'
 
 export const ANSWER_MS_MAX = 3000
 
@@ -51,7 +51,7 @@ export class MemberSessions {
     this.#opened.push(session)
     try {
       const { data } = await session.getConfig({ timeoutMs: ANSWER_MS_MAX })
-      return { session, sid: serverIdOf(session), config: String(data ?? '') }
+      return { session, ...toOwnConfig(session, data) }
     } catch (error) {
       await session.close()
       throw error

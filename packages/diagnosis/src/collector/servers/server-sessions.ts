@@ -52,7 +52,8 @@ export class ServerSessions {
     if (this.#isClosed) return NO_SESSION
     const zookeeper = this.#sessions.get(address) ?? this.#open(address, access, runtime)
     this.#sessions.set(address, zookeeper)
-    const answer = await toAnswer(readConfig(zookeeper))
+    const read = orAbsent(zookeeper.getConfig({ timeoutMs: READ_WITHIN_MS }))
+    const answer = await toAnswer(read.then(found => toOwnConfig(zookeeper, found?.data)))
     if (answer.kind !== 'answered' && this.#sessions.get(address) === zookeeper)
       await this.forget(address)
     return answer.kind === 'silent' ? NO_SESSION : answer
@@ -86,14 +87,9 @@ export class ServerSessions {
   }
 }
 
-async function readConfig(zookeeper: ZooKeeper): Promise<OwnConfig> {
-  const found = await orAbsent(zookeeper.getConfig({ timeoutMs: READ_WITHIN_MS }))
-  return { sid: serverIdOf(zookeeper), config: String(found?.data ?? '') }
-}
-
-/** Returns the lowest byte of the server's id, with which each of its session ids begins. */
-export function serverIdOf({ session }: ZooKeeper): number {
-  return Number(BigInt.asUintN(64, session?.id ?? 0n) >> 56n)
+/** `data` is that of `/zookeeper/config`. A session id begins with the lowest byte of its server's id. */
+export function toOwnConfig({ session }: ZooKeeper, data: unknown): OwnConfig {
+  return { sid: Number(BigInt.asUintN(64, session?.id ?? 0n) >> 56n), config: String(data ?? '') }
 }
 
 /** Replaces the list in the znode of Apache's leader, which may be outdated, if it answers `conf`. */

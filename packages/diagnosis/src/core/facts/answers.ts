@@ -127,6 +127,16 @@ export function allServers(facts: NameserviceFacts): readonly CoordinationServer
   return [...facts.coordinationServers, ...(facts.furtherServers ?? [])]
 }
 
+/** Returns the mode of a coordination server, if it serves. */
+export function modeOf({ answer }: CoordinationServerFacts): string | undefined {
+  return valueOf(answer)?.mode
+}
+
+export function zxidOf({ answer }: CoordinationServerFacts): number | undefined {
+  const zxid = valueOf(answer)?.zxid
+  return zxid === undefined ? undefined : Number(zxid)
+}
+
 /** True if calls wait for a NameNode's handlers or its lock, while another of its ports answers. */
 export function isBusy({ status }: Pick<NameNodeFacts, 'status'>): boolean {
   return valueOf(status)?.isBusy === true

@@ -1,5 +1,5 @@
 /** Compares the answers of the servers in `ha.zookeeper.quorum`, which must be one ensemble. */
-import { hostOf, portOf, valueOf } from '../facts/answers.ts'
+import { hostOf, modeOf, portOf, valueOf } from '../facts/answers.ts'
 import type { CoordinationServerFacts, Gap, NameserviceFacts } from '../facts/facts.ts'
 
 export function isStandalone({ answer }: CoordinationServerFacts): boolean {
@@ -8,7 +8,7 @@ export function isStandalone({ answer }: CoordinationServerFacts): boolean {
 
 /** True if several addresses claim to decide the order of the writes. */
 export function hasRivalModes(servers: readonly CoordinationServerFacts[]): boolean {
-  const leading = servers.filter(one => isStandalone(one) || valueOf(one.answer)?.mode === 'leader')
+  const leading = servers.filter(one => isStandalone(one) || modeOf(one) === 'leader')
   return leading.length > 1
 }
 

@@ -1,5 +1,5 @@
 /** Decides whether a coordination server counts for a quorum. The servers' lists say which of them vote. */
-import { allServers, valueOf, whyNot } from '../facts/answers.ts'
+import { allServers, modeOf, valueOf, whyNot } from '../facts/answers.ts'
 import type { CoordinationServerFacts, NameserviceFacts } from '../facts/facts.ts'
 import type { MemberStanding } from './standing.ts'
 import { describeSplit } from './ensemble.ts'
@@ -43,8 +43,8 @@ export function mayServe(server: CoordinationServerFacts): boolean {
   return server.answer.kind === 'withheld' || isServing(server)
 }
 
-export function isLeader({ answer }: CoordinationServerFacts): boolean {
-  return valueOf(answer)?.mode === 'leader'
+export function isLeader(server: CoordinationServerFacts): boolean {
+  return modeOf(server) === 'leader'
 }
 
 /** True if a coordination server cannot store writes, although it may answer. */

@@ -8,11 +8,12 @@
  * If all followers agree on another list, theirs is assumed, and the leader's is kept as `shown`.
  */
 import { readQuorumRule } from '@baton/server/membership'
-import { valueOf } from '../../facts/answers.ts'
+import { modeOf, valueOf } from '../../facts/answers.ts'
 import type { CoordinationServerFacts } from '../../facts/facts.ts'
 import type { MemberList } from '../../facts/member-list.ts'
 import { describeList, groupLists } from '../../spare/lists.ts'
 import { isQuorum } from '../../spare/majority.ts'
+import { isLeader } from '../../standing/server.ts'
 
 type Servers = readonly CoordinationServerFacts[]
 
@@ -29,9 +30,7 @@ function mayShowOldList(server: CoordinationServerFacts): boolean {
 /** Returns the followers whose lists come from zoo.cfg. A dynamic list has a version. */
 function listStaticFollowers(servers: Servers): Servers {
   return servers.filter(
-    server =>
-      valueOf(server.answer)?.mode === 'follower' &&
-      readQuorumRule(configIn(server))?.version === 0,
+    server => modeOf(server) === 'follower' && readQuorumRule(configIn(server))?.version === 0,
   )
 }
 
@@ -41,7 +40,7 @@ function configIn({ own }: CoordinationServerFacts): string {
 
 /** Returns the list that stands for the whole ensemble. It is empty if the leader has told none. */
 export function chooseConfig(servers: Servers): string {
-  const leader = servers.find(({ answer }) => valueOf(answer)?.mode === 'leader')
+  const leader = servers.find(isLeader)
   if (leader === undefined) return ''
   const ofFollowers = listStaticFollowers(servers).map(configIn)
   const voters = ofFollowers.map(config => [...(readQuorumRule(config)?.voters ?? [])].join())

@@ -1,10 +1,11 @@
 /** Finds the voters of each server's `/zookeeper/config` among the servers that were asked. */
 import { formatAddress, isLoopback, type Address } from '@baton/runtime'
 import { isWildcard, readQuorumRule, type QuorumServer } from '@baton/server/membership'
-import { portOf, valueOf, whyNot } from '../../facts/answers.ts'
+import { modeOf, portOf, valueOf, whyNot } from '../../facts/answers.ts'
 import type { CoordinationServerFacts } from '../../facts/facts.ts'
 import type { MemberList, Places } from '../../facts/member-list.ts'
 import { correctLeaderList } from './leader-list.ts'
+import { isLeader } from '../../standing/server.ts'
 
 type Servers = readonly CoordinationServerFacts[]
 
@@ -105,9 +106,8 @@ export function listServerLists(
   assumed: string,
   places: Places,
 ): readonly MemberList[] {
-  const modeOf = ({ answer }: CoordinationServerFacts) => valueOf(answer)?.mode
   const voting = servers.filter(server => modeOf(server) !== 'observer')
-  const leads = (server: CoordinationServerFacts): number => Number(modeOf(server) === 'leader')
+  const leads = (server: CoordinationServerFacts): number => Number(isLeader(server))
   const lists = voting
     .toSorted((one, other) => leads(other) - leads(one))
     .flatMap((server): readonly MemberList[] => {
@@ -142,9 +142,7 @@ function seatVoters(
   })
   // A server that has not told its id may be any of the rest. With groups, it matters which.
   const areAlike = !/^group\./m.test(config) || found.filter(one => !one).length === 1
-  const rest = [...free].filter(
-    one => areAlike && !configOf(one) && valueOf(one.answer)?.mode !== 'observer',
-  )
+  const rest = [...free].filter(one => areAlike && !configOf(one) && modeOf(one) !== 'observer')
   const addresses = voters.map(
     ({ sid, quorumAddress }, at) =>
       (found[at] ?? rest.shift())?.address ?? `server.${sid} on ${quorumAddress.host}`,
