@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { NameserviceStatus } from '@baton/diagnosis/status'
+import type { StatusJson } from '@baton/diagnosis/status'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { clientFile, REALM } from '../support/kdc.ts'
 import { ROOT, temporaryDirectory } from '../support/paths.ts'
@@ -172,7 +172,7 @@ authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider\n`,
     // The JournalNode answers the console only after a Kerberos login.
     const askConsole = async () => {
       const text = await host.mustRun('curl -fsS http://127.0.0.1:8490/status.json')
-      const { nameservices } = JSON.parse(text) as { nameservices: NameserviceStatus[] }
+      const { nameservices } = JSON.parse(text) as { nameservices: StatusJson[] }
       return nameservices[0]?.journalNodes.map(({ silence }) => silence ?? 'answers')
     }
     await expect.poll(askConsole).toEqual(['answers'])

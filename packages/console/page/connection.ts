@@ -1,5 +1,5 @@
 /** Receives the console's updates, and knows whether they are still current. */
-import type { NameserviceStatus } from '@baton/diagnosis/status'
+import type { StatusJson } from '@baton/diagnosis/status'
 import type { ConsoleHistory } from '@baton/console/web'
 
 /** The deadline of every request. The console sends a message at least every 2 s. */
@@ -15,7 +15,7 @@ const OLD_AFTER_MS = 5_000
 const RARELY_MS = 30_000
 
 export interface Update {
-  readonly nameservices?: readonly NameserviceStatus[]
+  readonly nameservices?: readonly StatusJson[]
   /** Says why the statuses may describe another cluster than `baton status` would. */
   readonly problem?: string
   /** The warnings that belong to none of these nameservices. */

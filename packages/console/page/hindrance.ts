@@ -1,7 +1,7 @@
-import type { NameserviceStatus } from '@baton/diagnosis/status'
+import type { StatusJson } from '@baton/diagnosis/status'
 
 /** Says what keeps the controllers from making a NameNode active, if they wait on purpose. */
-export function describeHindrance({ nameNodes, findings }: NameserviceStatus): string {
+export function describeHindrance({ nameNodes, findings }: StatusJson): string {
   const reports = nameNodes.flatMap(({ controller }) => controller?.report ?? [])
   // A failover that has begun before a pause continues.
   if (reports.some(({ fencing, transition }) => fencing ?? transition)) return ''

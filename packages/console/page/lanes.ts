@@ -1,5 +1,5 @@
 /** Renders a timeline with one lane per NameNode that shows when it was active, and when it stalled. */
-import type { NameserviceStatus } from '@baton/diagnosis/status'
+import type { StatusJson } from '@baton/diagnosis/status'
 import type { ActivePeriod, ConsoleHistory } from '@baton/console/web'
 import { drawing, element } from './dom.ts'
 
@@ -20,7 +20,7 @@ interface Span {
 }
 
 export function lanes(
-  status: NameserviceStatus,
+  status: StatusJson,
   periods: readonly ActivePeriod[],
   stalls: ConsoleHistory['stalls'],
 ): Element {
@@ -78,7 +78,7 @@ export function lanes(
  * active NameNode. If no span is long enough for them, it shows as many as fit.
  */
 function pickTimeSpan(
-  { atMs }: NameserviceStatus,
+  { atMs }: StatusJson,
   periods: readonly ActivePeriod[],
 ): (typeof SPANS)[number] {
   const ages = periods

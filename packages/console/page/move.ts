@@ -3,7 +3,7 @@
  * and only the history knows whether a change of roles was planned.
  */
 import { isAbout, SWITCHOVER_RULES } from '@baton/diagnosis/findings'
-import type { Finding, NameNodeStatus, NameserviceStatus } from '@baton/diagnosis/status'
+import type { Finding, NameNodeStatus, StatusJson } from '@baton/diagnosis/status'
 import type { Failover } from '@baton/console/web'
 import { maxOf } from '@baton/runtime'
 import { describeHindrance } from './hindrance.ts'
@@ -32,7 +32,7 @@ const PROGRESS_MS_MAX = 6_000
 const AHEAD_MS_MAX = 10_000
 
 /** `past` has the newest failover first. */
-export function findMove(status: NameserviceStatus, past: readonly Failover[]): Move | undefined {
+export function findMove(status: StatusJson, past: readonly Failover[]): Move | undefined {
   const [newest] = past
   if (newest === undefined || newest.from === null) return undefined
   if (newest.isOver && (newest.to === null || newest.to === newest.from)) return undefined
@@ -44,7 +44,7 @@ export function findMove(status: NameserviceStatus, past: readonly Failover[]): 
 }
 
 /** True if a planned switchover has not ended in the usual time. */
-export function isOverdue(status: NameserviceStatus, past: readonly Failover[]): boolean {
+export function isOverdue(status: StatusJson, past: readonly Failover[]): boolean {
   const [newest] = past
   if (newest?.isPlanned !== true || newest.isOver) return false
   return status.verdict.outcome === 'noneActive' && status.atMs - newest.atMs >= allowedMs(past)
@@ -59,7 +59,7 @@ function allowedMs(past: readonly Failover[]): number {
 }
 
 function findSwitchover(
-  status: NameserviceStatus,
+  status: StatusJson,
   failover: Failover,
   runsMsMax: number,
 ): Move | undefined {
@@ -81,7 +81,7 @@ function findSwitchover(
 }
 
 /** A controller that has died or is cut off records no failure, so only the status shows that. */
-function canSucceed(status: NameserviceStatus, { from, target, atMs }: Failover): boolean {
+function canSucceed(status: StatusJson, { from, target, atMs }: Failover): boolean {
   if (status.findings.some(({ rule }) => rule === 'coordination-down')) return false
   if (describeHindrance(status) !== '') return false
   const isProgressDue = status.atMs - (target?.lockedAtMs ?? atMs) >= PROGRESS_MS_MAX
@@ -97,7 +97,7 @@ function mayBecomeActive(node: NameNodeStatus, isProgressDue: boolean): boolean 
   return state !== null || hasProgress || !isProgressDue
 }
 
-function findFailure(status: NameserviceStatus, failover: Failover): Move | undefined {
+function findFailure(status: StatusJson, failover: Failover): Move | undefined {
   const { verdict, findings } = status
   if (verdict.severity === 'critical' || !isActive(status, failover.from)) return undefined
   const signMs = failover.isOver
@@ -108,13 +108,13 @@ function findFailure(status: NameserviceStatus, failover: Failover): Move | unde
   return { stage: failover.isOver ? 'replaced' : 'failing', failover, findings }
 }
 
-function isUsualStep({ nameNodes }: NameserviceStatus, finding: Finding): boolean {
+function isUsualStep({ nameNodes }: StatusJson, finding: Finding): boolean {
   if (finding.rule !== 'not-ready') return SWITCHOVER_RULES.includes(finding.rule)
   const { takeover } = nameNodes.find(({ id }) => isAbout(finding, 'namenode', id)) ?? {}
   return takeover?.obstacles.every(({ kind }) => kind === 'election') === true
 }
 
-function isActive({ nameNodes }: NameserviceStatus, id: string | null): boolean {
+function isActive({ nameNodes }: StatusJson, id: string | null): boolean {
   return nameNodes.some(node => node.id === id && node.state === 'active')
 }
 

@@ -1,5 +1,5 @@
 /** Renders each update from the console's event stream, and warns if the updates stop. */
-import type { NameserviceStatus } from '@baton/diagnosis/status'
+import type { StatusJson } from '@baton/diagnosis/status'
 import type { ConsoleHistory, HeardNameservice } from '@baton/console/web'
 import { batonCmd } from '@baton/hadoop/cluster-commands'
 import { ageText, unmarked, visibleText } from '@baton/runtime'
@@ -23,7 +23,7 @@ import {
 } from './verdict.ts'
 import { dayOf, sentence, timeOfDay } from './words.ts'
 
-let nameservices: readonly NameserviceStatus[] = []
+let nameservices: readonly StatusJson[] = []
 let problem: string | undefined
 let warnings: readonly string[] = []
 let history: ConsoleHistory | undefined

@@ -3,7 +3,7 @@
  *
  *     JournalNodes <- NameNodes <- controllers -> coordination servers
  */
-import type { NameNodeStatus, NameserviceStatus } from '@baton/diagnosis/status'
+import type { NameNodeStatus, StatusJson } from '@baton/diagnosis/status'
 import { ageText, maxOf, minOf, softwareText, type Software } from '@baton/runtime'
 import { drawing, element, type Child } from './dom.ts'
 import type { Move } from './move.ts'
@@ -33,7 +33,7 @@ interface Column {
   readonly boxes: readonly DaemonBox[]
 }
 
-export function topology(status: NameserviceStatus, move: Move | undefined): Element {
+export function topology(status: StatusJson, move: Move | undefined): Element {
   const journals: Column = {
     title: 'JournalNodes',
     task: 'keep the edit log',
@@ -180,7 +180,7 @@ function nameNode(node: NameNodeStatus): DaemonBox {
 /** Returns how the header sees a NameNode, where that differs from the NameNode's own answer. */
 function inHeader(
   { id, state, takeover }: NameNodeStatus,
-  { verdict }: NameserviceStatus,
+  { verdict }: StatusJson,
   move: Move | undefined,
 ): Partial<DaemonBox> {
   if (move === undefined) {
@@ -257,9 +257,7 @@ const FAULTS = {
   outOfSync: 'out of sync',
 } as const
 
-function coordinationServers({
-  coordinationServers: all,
-}: NameserviceStatus): readonly DaemonBox[] {
+function coordinationServers({ coordinationServers: all }: StatusJson): readonly DaemonBox[] {
   return all.map(
     ({ address, software, mode, isDiskFull, isDiskHung, silence, isReceivingSnapshot }) => ({
       grade: mode === null || isDiskFull || isDiskHung ? 'missing' : 'well',
@@ -277,7 +275,7 @@ function coordinationServers({
   )
 }
 
-function journalNodes({ journalNodes: all }: NameserviceStatus): readonly DaemonBox[] {
+function journalNodes({ journalNodes: all }: StatusJson): readonly DaemonBox[] {
   const newest = Math.max(0, maxOf(all.map(({ lastTxid }) => lastTxid ?? 0)))
   return all.map(({ address, software, lastTxid, isBehind, faults, silence, isDenied }) => {
     if (isDenied) return { address, software, ...NOT_CHECKED }

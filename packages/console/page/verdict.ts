@@ -1,6 +1,6 @@
 /** Renders the top of the page: whether HDFS is available, and whether a failover would work. */
 import { listCauses } from '@baton/diagnosis/findings'
-import type { Finding, NameserviceStatus } from '@baton/diagnosis/status'
+import type { Finding, StatusJson } from '@baton/diagnosis/status'
 import type { Failover, HeardNameservice } from '@baton/console/web'
 import { withCode } from './advice.ts'
 import { element } from './dom.ts'
@@ -37,7 +37,7 @@ export interface Summary {
   readonly hostLoss?: string | undefined
 }
 
-export function summarize(status: NameserviceStatus, past: readonly Failover[]): Summary {
+export function summarize(status: StatusJson, past: readonly Failover[]): Summary {
   const { nameservice: name, verdict: judged, hostLoss, nameNodes } = status
   const { outcome, severity, serving, headline, reason, survival } = judged
   const move = findMove(status, past)
@@ -72,7 +72,7 @@ function describeConcerns(findings: readonly Finding[]): string {
   return names.length === 0 ? '' : `needs attention: ${names.join(', ')}`
 }
 
-function summarizeMove(status: NameserviceStatus, move: Move): Omit<Summary, 'name'> {
+function summarizeMove(status: StatusJson, move: Move): Omit<Summary, 'name'> {
   const { stage, failover, findings } = move
   const { from, to, why } = failover
   if (stage === 'failing') {

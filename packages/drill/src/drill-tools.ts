@@ -1,4 +1,4 @@
-import type { NameserviceStatus } from '@baton/diagnosis/status'
+import type { StatusJson } from '@baton/diagnosis/status'
 import type { NoSwitchover, Preflight } from '@baton/diagnosis/switchover'
 import type { CompleteCommands, Configuration, InitiatorCredential, IpcClient } from '@baton/hadoop'
 import type { Runtime } from '@baton/runtime'
@@ -13,7 +13,7 @@ export interface DrillTools {
   /** Opens a Hadoop RPC client, which the caller must close. */
   readonly openClient: () => IpcClient
   readonly runPreflight: () => Promise<{
-    status: NameserviceStatus
+    status: StatusJson
     plan: Preflight | NoSwitchover
   }>
   readonly moveRole: (move: { from: string; to: string }) => Promise<{ error: string | undefined }>

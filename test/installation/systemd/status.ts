@@ -1,4 +1,4 @@
-import type { NameserviceStatus } from '@baton/diagnosis/status'
+import type { StatusJson } from '@baton/diagnosis/status'
 import { until } from '../../support/child.ts'
 import type { SystemdHost } from './host.ts'
 
@@ -11,7 +11,7 @@ export async function untilLease(host: SystemdHost, standbyCount = 1): Promise<s
   const findActive = async (): Promise<string | undefined> => {
     const { stdout, text } = await host.run('runuser -u hdfs -- baton status --json')
     printed = text
-    const { nameservices } = JSON.parse(stdout) as { nameservices: NameserviceStatus[] }
+    const { nameservices } = JSON.parse(stdout) as { nameservices: StatusJson[] }
     const nameNodes = nameservices[0]?.nameNodes ?? []
     const inState = (wanted: string) =>
       nameNodes.filter(({ state, controller }) => state === wanted && controller.isAlive)

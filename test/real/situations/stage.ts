@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { NameserviceStatus } from '@baton/diagnosis/status'
+import type { StatusJson } from '@baton/diagnosis/status'
 import type { WithoutActive } from '@baton/zkfc'
 import { until, type Teardown } from '../../support/child.ts'
 import { DAEMONS } from '../../support/stand-in-cluster.ts'
@@ -45,7 +45,7 @@ export interface Played {
 export interface MeasuredOutage {
   readonly ofClient: Gap
   /** What `baton status` said during the outage. Null if the outage was over by then. */
-  readonly ofStatus: NameserviceStatus['lastActive']
+  readonly ofStatus: StatusJson['lastActive']
   readonly ofHistory: WithoutActive
 }
 
@@ -123,7 +123,7 @@ export class Stage {
     return { ofClient: client.longestGap, ofHistory: changes.at(-oldCount - 1).withoutActive }
   }
 
-  async #readJson(): Promise<NameserviceStatus> {
+  async #readJson(): Promise<StatusJson> {
     return JSON.parse((await this.operatorHost.baton('status --json')).stdout).nameservices[0]
   }
 

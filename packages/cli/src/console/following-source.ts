@@ -1,6 +1,6 @@
 import { atMostEvery } from '@baton/console/node'
 import type { ConsoleHistory, ConsoleSource } from '@baton/console/web'
-import type { NameserviceStatus } from '@baton/diagnosis/status'
+import type { StatusJson } from '@baton/diagnosis/status'
 import { ConfigurationError, type Configuration } from '@baton/hadoop'
 import { batonCmd } from '@baton/hadoop/cluster-commands'
 import type { Clock } from '@baton/runtime'
@@ -60,7 +60,7 @@ export class FollowingSource implements OpenCluster {
     return this.#cluster.warnings
   }
 
-  poll(): Promise<readonly NameserviceStatus[]> {
+  poll(): Promise<readonly StatusJson[]> {
     return this.#query(cluster => cluster.poll())
   }
 

@@ -1,6 +1,6 @@
 /** Formats the status of a nameservice that has a fault, so that it fits one screen. */
 import { listCauses, isAbout, type SubjectKind } from '@baton/diagnosis/findings'
-import { isPresentFault, type Finding, type NameserviceStatus } from '@baton/diagnosis/status'
+import { isPresentFault, type Finding, type StatusJson } from '@baton/diagnosis/status'
 import type { AutomaticAction } from '@baton/zkfc'
 import { renderLogs } from '../shared/reports/render-logs.ts'
 import { locateManual } from '../shared/about.ts'
@@ -24,7 +24,7 @@ const NEW_ACTION_MS = 60_000
 const NAME_NODE_KINDS: readonly SubjectKind[] = ['namenode', 'zkfc', 'fencing']
 
 /** A status without a fault is short enough, and keeps its tables. */
-export function renderBrief(statuses: readonly NameserviceStatus[], page: Page): readonly string[] {
+export function renderBrief(statuses: readonly StatusJson[], page: Page): readonly string[] {
   const faulty = statuses.filter(({ findings }) => findings.some(isPresentFault))
   if (faulty.length === 0) return render(statuses, page)
   const healthy = statuses.filter(status => !faulty.includes(status))
@@ -38,12 +38,12 @@ export function renderBrief(statuses: readonly NameserviceStatus[], page: Page):
 }
 
 /** The short form may drop good news, but never bad news. */
-function renderBadForecast(status: NameserviceStatus, page: Page): readonly string[] {
+function renderBadForecast(status: StatusJson, page: Page): readonly string[] {
   if (status.hostLoss?.outcome === 'covered') return []
   return renderForecast(status).flatMap(line => wrap(line, page, '  '))
 }
 
-function renderFaulty(status: NameserviceStatus, page: Page): readonly string[] {
+function renderFaulty(status: StatusJson, page: Page): readonly string[] {
   const causes = listCauses(status.findings)
   const head = renderVerdict(status, page)
   const ordered = postponeOutageLogs(postponeOutageWarning(causes.filter(isPresentFault)))
@@ -83,10 +83,7 @@ function postponeOutageLogs(faults: readonly Finding[]): readonly Finding[] {
 }
 
 /** Moves all facts to the first finding, because the later findings may not fit the screen. */
-function raiseFacts(
-  faults: readonly Finding[],
-  { findings }: NameserviceStatus,
-): readonly Finding[] {
+function raiseFacts(faults: readonly Finding[], { findings }: StatusJson): readonly Finding[] {
   const facts = findings.filter(isPresentFault).flatMap(one => one.facts ?? [])
   return listCauses(faults.map(fault => ({ ...fault, facts })))
 }
@@ -105,11 +102,7 @@ function shorten(lines: readonly string[], room: number): readonly string[] {
   return [...lines.slice(0, Math.max(room - 1, 0)), '  … --verbose has more from the logs']
 }
 
-function renderRest(
-  status: NameserviceStatus,
-  causes: readonly Finding[],
-  page: Page,
-): readonly string[] {
+function renderRest(status: StatusJson, causes: readonly Finding[], page: Page): readonly string[] {
   const { actions, atMs } = status
   const faults = causes.filter(isPresentFault)
   const spared = listUnaffected(status)
@@ -132,7 +125,7 @@ function renderRest(
   ]
 }
 
-function mayExplainFault(action: AutomaticAction, status: NameserviceStatus): boolean {
+function mayExplainFault(action: AutomaticAction, status: StatusJson): boolean {
   const { atMs, findings, nameNodes } = status
   const isFromEarlierFailover = nameNodes.some(
     ({ controller }) => (controller?.lock?.sinceMs ?? 0) > action.atMs + NEW_ACTION_MS,
@@ -148,7 +141,7 @@ function mayExplainFault(action: AutomaticAction, status: NameserviceStatus): bo
 }
 
 /** Sums up the daemons that have reported their state, and that no fault concerns. */
-function listUnaffected(status: NameserviceStatus): readonly string[] {
+function listUnaffected(status: StatusJson): readonly string[] {
   const { findings, nameNodes, journalNodes, coordinationServers } = status
   const faults = findings.filter(isPresentFault)
   const isSpared = (kind: SubjectKind, id: string): boolean =>

@@ -1,7 +1,7 @@
 /**
  * `baton status`: shows the active NameNode, whether a failover would work, and what to do if not.
  */
-import { EXIT_CODES, type NameserviceStatus, type StallQuery } from '@baton/diagnosis/status'
+import { EXIT_CODES, type StatusJson, type StallQuery } from '@baton/diagnosis/status'
 import { requireOffered } from '@baton/hadoop'
 import { sleep } from '@baton/runtime'
 import { LogQuoter } from '@baton/host/logs/log-quoter'
@@ -35,7 +35,7 @@ interface Options {
 }
 
 interface Report {
-  readonly nameservices: readonly NameserviceStatus[]
+  readonly nameservices: readonly StatusJson[]
   /** Includes the silent nameservices that only may be Routers. */
   readonly routers: readonly Identified[]
 }

@@ -11,7 +11,7 @@ import {
   type Lag,
   type Preflight,
 } from '@baton/diagnosis/switchover'
-import type { NameserviceStatus } from '@baton/diagnosis/status'
+import type { StatusJson } from '@baton/diagnosis/status'
 import { durationText, sleep } from '@baton/runtime'
 import type { Tools } from '../shared/switchover/tools.ts'
 
@@ -53,7 +53,7 @@ export class CatchUp {
    * Returns undefined if a wait would save too little, or is not possible. It explains the latter.
    * A wait that a checkpoint outlasts ends with a larger lag, so only `isNeeded` takes that risk.
    */
-  async prepare(status: NameserviceStatus, isNeeded: boolean): Promise<Wait | undefined> {
+  async prepare(status: StatusJson, isNeeded: boolean): Promise<Wait | undefined> {
     const { conf, watch, runtime } = this.#tools
     const { id, behindTxns, loadedTxnsPerSecond } = this.#target
     if (behindTxns !== null && !isCostlyLag(behindTxns, loadedTxnsPerSecond)) return undefined

@@ -1,5 +1,5 @@
 /** Finds out from the old active NameNode itself whether it has stepped down. */
-import type { NameserviceStatus } from '@baton/diagnosis/status'
+import type { StatusJson } from '@baton/diagnosis/status'
 import type { MoveResult } from '../shared/switchover/move-role.ts'
 import type { Tools } from '../shared/switchover/tools.ts'
 
@@ -27,7 +27,7 @@ export async function observeOldNameNode(
   { id, startedAtMs, needsFencing }: OldNameNode,
   { status: first, error }: MoveResult,
 ): Promise<StepDownSigns> {
-  const find = ({ nameNodes }: NameserviceStatus) => nameNodes.find(node => node.id === id)
+  const find = ({ nameNodes }: StatusJson) => nameNodes.find(node => node.id === id)
   let node = find(first)
   for (let count = 1; node?.state === null && count < POLLS_MAX; count++) {
     node = find(await watch.poll())

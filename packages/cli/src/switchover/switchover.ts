@@ -1,6 +1,6 @@
 /** `baton switchover`: a planned failover, which is checked beforehand and verified afterwards. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { lastActivationMs, type NameserviceStatus } from '@baton/diagnosis/status'
+import { lastActivationMs, type StatusJson } from '@baton/diagnosis/status'
 import { getNameNodeIds, isAutomaticFailoverEnabled } from '@baton/hadoop'
 import { batonCmd, batonCmdAt, batonCmdOnOne } from '@baton/hadoop/cluster-commands'
 import { durationText, minuteText } from '@baton/runtime'
@@ -107,7 +107,7 @@ interface Outcome extends StepDownSigns {
   readonly fencedBy?: string
   /** Names every method that has acted. */
   readonly fencing?: string | undefined
-  readonly status: NameserviceStatus
+  readonly status: StatusJson
 }
 
 class Switchover {

@@ -1,6 +1,6 @@
 /** Sets up a controller's notifications from `baton.zkfc.notify`. */
 import type { Deliver, Notifier } from '@baton/notifications/notify'
-import type { NameserviceStatus } from '@baton/diagnosis/status'
+import type { StatusJson } from '@baton/diagnosis/status'
 import {
   commandCompleter,
   ConfigurationError,
@@ -63,7 +63,7 @@ async function buildNotifier(
   const nodes = Object.fromEntries(
     getNameServiceIds(conf).map(id => [id, getNameNodeIds(conf, id)] as const),
   )
-  const poll = async (): Promise<NameserviceStatus | undefined> => {
+  const poll = async (): Promise<StatusJson | undefined> => {
     // The notifier needs the cluster's status. Get it by running `baton status` as a separate
     // process, so that a failure of that query cannot affect the controller.
     const overrides = generic.overrides.flatMap(([key, value]) => ['-D', `${key}=${value}`])
@@ -107,9 +107,9 @@ function parseUrl(conf: Configuration, text: string): URL {
 }
 
 /** Parses the output of `baton status --json`. Returns undefined if it is truncated or empty. */
-function parseStatus(stdout: string): NameserviceStatus | undefined {
+function parseStatus(stdout: string): StatusJson | undefined {
   try {
-    const parsed = JSON.parse(stdout) as { readonly nameservices?: readonly NameserviceStatus[] }
+    const parsed = JSON.parse(stdout) as { readonly nameservices?: readonly StatusJson[] }
     return parsed.nameservices?.[0]
   } catch (error) {
     if (error instanceof SyntaxError) return undefined

@@ -1,6 +1,6 @@
 import { unmarked, within, type Cancel, type Clock } from '@baton/runtime'
 import { SWITCHOVER_RULES } from '@baton/diagnosis/findings'
-import type { NameserviceStatus } from '@baton/diagnosis/status'
+import type { StatusJson } from '@baton/diagnosis/status'
 import type { ConsoleHistory } from './failovers.ts'
 
 const POLL_EVERY_MS = 1_000
@@ -32,7 +32,7 @@ export interface Viewer {
 }
 
 export interface ConsoleSource {
-  poll(): Promise<readonly NameserviceStatus[]>
+  poll(): Promise<readonly StatusJson[]>
   /** Returns the failover history, or undefined if there are no new events since the last call. */
   history(): Promise<ConsoleHistory | undefined>
   /** Says why the statuses may describe another cluster than `baton status` would. */
@@ -53,7 +53,7 @@ export class ConsoleFeed {
   readonly #shown = new Map<Message, string>()
   #cancel: Cancel | undefined
   #polledAt = -Infinity
-  #statuses: readonly NameserviceStatus[] = []
+  #statuses: readonly StatusJson[] = []
   #roles = ''
   #movedAt = -Infinity
   #sentAt = -Infinity
@@ -90,7 +90,7 @@ export class ConsoleFeed {
    * Returns the status of each nameservice. If the cluster was polled within the last second, that
    * result is reused.
    */
-  async statuses(): Promise<readonly NameserviceStatus[]> {
+  async statuses(): Promise<readonly StatusJson[]> {
     if (!this.#isFresh) this.#current = this.#pollNow()
     await this.#current
     return this.#statuses
@@ -164,11 +164,8 @@ export class ConsoleFeed {
 }
 
 /** A lasting problem is no sign of a new switchover, so only a status that has changed has to wait. */
-function mayBeginSwitchover(
-  status: NameserviceStatus,
-  shown: NameserviceStatus | undefined,
-): boolean {
-  const outline = ({ nameNodes, findings }: NameserviceStatus): string =>
+function mayBeginSwitchover(status: StatusJson, shown: StatusJson | undefined): boolean {
+  const outline = ({ nameNodes, findings }: StatusJson): string =>
     JSON.stringify([
       nameNodes.map(({ state }) => state),
       findings.map(({ rule, about }) => [rule, about]),
@@ -177,7 +174,7 @@ function mayBeginSwitchover(
 }
 
 /** True if every NameNode answers or is in a transition, and the roles seem to be out of order. */
-function mayBeSwitchingOver({ nameNodes, findings }: NameserviceStatus): boolean {
+function mayBeSwitchingOver({ nameNodes, findings }: StatusJson): boolean {
   const problems = findings.filter(({ severity }) => severity !== 'notice').map(({ rule }) => rule)
   if (problems.includes('transition-runs')) return true
   const isAnswered = nameNodes.every(({ state }) => state !== null)

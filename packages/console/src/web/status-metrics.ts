@@ -1,6 +1,6 @@
 /** Exports the verdict and findings of `baton status` as metrics, so that alerts agree with it. */
 import { prometheusText } from '@baton/runtime'
-import type { NameserviceStatus, Outcome } from '@baton/diagnosis/status'
+import type { StatusJson, Outcome } from '@baton/diagnosis/status'
 
 const OUTCOMES: Readonly<Record<Outcome, string>> = {
   ready: 'ready',
@@ -10,7 +10,7 @@ const OUTCOMES: Readonly<Record<Outcome, string>> = {
   cannotTell: 'cannot_tell',
 }
 
-export function statusMetrics(statuses: readonly NameserviceStatus[]): string {
+export function statusMetrics(statuses: readonly StatusJson[]): string {
   return prometheusText([
     {
       name: 'baton_status_outcome',

@@ -76,7 +76,7 @@ import { runsJava } from '../core/status/advice/commands.ts'
 import { isSuperuser } from '../core/status/evidence/denials.ts'
 import { listClaimants } from '../core/status/evidence/identity.ts'
 import { ADVICE_WITHOUT_HA } from '../core/status/rules/conversion.ts'
-import { buildStatus, type NameserviceStatus } from '../core/status/verdict/status.ts'
+import { buildStatus, type StatusJson } from '../core/status/verdict/status.ts'
 import {
   allServers,
   causeOf,
@@ -236,7 +236,7 @@ export class NameserviceWatch {
   }
 
   /** Without `stalls`, the status ignores them, and takes no samples of the NameNodes. */
-  async poll(stalls?: StallQuery): Promise<NameserviceStatus> {
+  async poll(stalls?: StallQuery): Promise<StatusJson> {
     const status = await this.#judge(await this.observe(stalls), stalls)
     const { conf } = this.#options
     const findings = status.findings.map(one => completeAdvice(conf, one))
@@ -325,10 +325,7 @@ export class NameserviceWatch {
   }
 
   /** Advice depends on how this host runs the daemons, which is read only if there is advice to give. */
-  async #judge(
-    facts: NameserviceFacts,
-    stalls: StallQuery | undefined,
-  ): Promise<NameserviceStatus> {
+  async #judge(facts: NameserviceFacts, stalls: StallQuery | undefined): Promise<StatusJson> {
     const status = buildStatus(facts)
     const needsSetup = (one: Finding): boolean =>
       one.severity !== 'notice' || findLogSubjects(facts, one).length > 0

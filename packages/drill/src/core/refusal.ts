@@ -1,4 +1,4 @@
-import type { NameserviceStatus } from '@baton/diagnosis/status'
+import type { StatusJson } from '@baton/diagnosis/status'
 import type { Preflight } from '@baton/diagnosis/switchover'
 import { CommandFailure } from '@baton/runtime/command-errors'
 
@@ -6,7 +6,7 @@ import { CommandFailure } from '@baton/runtime/command-errors'
 export class Refusal extends CommandFailure {}
 
 /** Throws `Refusal` unless the cluster would survive the drill unharmed. */
-export function requireReadiness(status: NameserviceStatus, plan: Preflight): void {
+export function requireReadiness(status: StatusJson, plan: Preflight): void {
   const { state, isHealthy, id } = plan.to
   // After a fault, any standby may take over, not only the target of the plan.
   const [risk] = status.nameNodes.flatMap(({ safeModeRisk }) => safeModeRisk ?? [])

@@ -12,7 +12,7 @@ import {
   serviceRpcAddress,
   zkfcAddress,
 } from '@baton/hadoop'
-import type { NameserviceStatus } from '@baton/diagnosis/status'
+import type { StatusJson } from '@baton/diagnosis/status'
 import { batonCmd } from '@baton/hadoop/cluster-commands'
 import type { Preflight } from '@baton/diagnosis/switchover'
 import { signalProcess } from '@baton/runtime/node/own-processes'
@@ -65,7 +65,7 @@ export async function drillCluster(
 async function checkReadiness(
   tools: DrillTools,
   show: (plan: Preflight) => void,
-): Promise<{ readonly plan: Preflight; readonly status: NameserviceStatus }> {
+): Promise<{ readonly plan: Preflight; readonly status: StatusJson }> {
   const { status, plan } = await tools.runPreflight()
   if ('obstacle' in plan) throw new Refusal(plan.obstacle)
   show(plan)
@@ -104,7 +104,7 @@ async function findVictims({ tools, kind, plan }: Scene): Promise<readonly Victi
 
 function toQuestion(
   { tools, kind, plan: { from, to } }: Scene,
-  { nameNodes }: NameserviceStatus,
+  { nameNodes }: StatusJson,
   victims: readonly Victim[],
 ): string {
   const { nameservice } = tools

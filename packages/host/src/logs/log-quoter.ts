@@ -5,12 +5,7 @@
 import { realpath } from 'node:fs/promises'
 import { delimiter, dirname, join } from 'node:path'
 import type { DaemonLog } from '@baton/diagnosis/findings'
-import type {
-  Finding,
-  LogSubject,
-  NameserviceStatus,
-  NameserviceWatch,
-} from '@baton/diagnosis/status'
+import type { Finding, LogSubject, StatusJson, NameserviceWatch } from '@baton/diagnosis/status'
 import type { Configuration } from '@baton/hadoop'
 import type { Clock } from '@baton/runtime'
 import { isOnHost } from '@baton/runtime/node/host-root'
@@ -58,8 +53,8 @@ export class LogQuoter {
   /** `statuses` are the latest results of `watches`, in the same order. */
   async quoteAll(
     watches: readonly Watch[],
-    statuses: readonly NameserviceStatus[],
-  ): Promise<readonly NameserviceStatus[]> {
+    statuses: readonly StatusJson[],
+  ): Promise<readonly StatusJson[]> {
     const subjectsAt = (at: number, finding: Finding) => watches[at]?.logSubjectsOf(finding) ?? []
     const subjects = statuses.flatMap(({ findings }, at) =>
       findings.flatMap(one => subjectsAt(at, one)),

@@ -1,4 +1,4 @@
-import type { NameserviceStatus, StallQuery } from '@baton/diagnosis/status'
+import type { StatusJson, StallQuery } from '@baton/diagnosis/status'
 import { ConfigurationError, GssError, type Configuration } from '@baton/hadoop'
 import { LogQuoter } from '@baton/host/logs/log-quoter'
 import type { CliIo } from '../io/cli-io.ts'
@@ -13,7 +13,7 @@ export async function queryStatusOnce(
   conf: Configuration,
   named: string | undefined,
   stalls?: StallQuery,
-): Promise<readonly NameserviceStatus[]> {
+): Promise<readonly StatusJson[]> {
   try {
     return await withWatches(io, conf, named, async watches =>
       new LogQuoter(io, conf).quoteAll(watches, await queryStatuses(watches, stalls)),

@@ -7,7 +7,7 @@ import {
   ServerSessions,
   unitsReader,
   type LocalPort,
-  type NameserviceStatus,
+  type StatusJson,
   type StallQuery,
 } from '@baton/diagnosis/status'
 import {
@@ -107,7 +107,7 @@ async function countDenials(
 export function queryStatuses(
   watches: readonly NameserviceWatch[],
   stalls?: StallQuery,
-): Promise<readonly NameserviceStatus[]> {
+): Promise<readonly StatusJson[]> {
   return Promise.all(watches.map(watch => watch.poll(stalls)))
 }
 

@@ -1,9 +1,9 @@
-import type { NameserviceStatus } from '@baton/diagnosis/status'
+import type { StatusJson } from '@baton/diagnosis/status'
 import { ageText } from '@baton/runtime'
 
 /** Says how each fencing method has ended in its last failover, which no check can show. */
 export function renderFencingRuns(
-  { nameNodes }: NameserviceStatus,
+  { nameNodes }: StatusJson,
   ageMsMax = Infinity,
 ): readonly string[] {
   return nameNodes.flatMap(({ id, fencingRuns = [] }) =>

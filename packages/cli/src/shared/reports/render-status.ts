@@ -7,7 +7,7 @@ import {
   FENCES_NOTHING,
   type Finding,
   type NameNodeStatus,
-  type NameserviceStatus,
+  type StatusJson,
   type Severity,
   type Verdict,
 } from '@baton/diagnosis/status'
@@ -37,17 +37,14 @@ function colourOf({ outcome, severity }: Verdict): Colour {
  * Formats the status of the nameservices as lines that fit the page width. If there are several
  * nameservices, the output starts with the overall result of each one, and the details follow.
  */
-export function render(statuses: readonly NameserviceStatus[], page: Page): readonly string[] {
+export function render(statuses: readonly StatusJson[], page: Page): readonly string[] {
   const [only, another] = statuses
   if (only !== undefined && another === undefined) return renderOne(only, page)
   const verdicts = statuses.flatMap(status => renderVerdict(status, page))
   return [...verdicts, ...statuses.flatMap(status => ['', ...renderOne(status, page)])]
 }
 
-export function renderVerdict(
-  { nameservice, verdict }: NameserviceStatus,
-  page: Page,
-): readonly string[] {
+export function renderVerdict({ nameservice, verdict }: StatusJson, page: Page): readonly string[] {
   const colour = colourOf(verdict)
   return wrap(`${nameservice}: ${verdict.text}`, page, '').map(line => paint(line, colour, page))
 }
@@ -56,7 +53,7 @@ export function renderVerdict(
  * Formats only the overall result of `baton status` and the problems that it found, without the
  * table of daemons.
  */
-export function renderJudgement(status: NameserviceStatus, page: Page): readonly string[] {
+export function renderJudgement(status: StatusJson, page: Page): readonly string[] {
   const causes = listCauses(status.findings)
   const findings = [
     ...causes.flatMap(finding => renderFinding(finding, page)),
@@ -65,7 +62,7 @@ export function renderJudgement(status: NameserviceStatus, page: Page): readonly
   return [...renderVerdict(status, page), ...(findings.length === 0 ? [] : ['', ...findings])]
 }
 
-function renderOne(status: NameserviceStatus, page: Page): readonly string[] {
+function renderOne(status: StatusJson, page: Page): readonly string[] {
   // The tables would show only what this user may not see.
   if (status.nameNodes.every(({ isDenied }) => isDenied)) return renderJudgement(status, page)
   return [
@@ -83,14 +80,14 @@ function renderOne(status: NameserviceStatus, page: Page): readonly string[] {
 const ACTIONS_MAX = 5
 
 /** Lists the newest freezes, kills and takeovers by the lease. */
-function renderActions({ actions, atMs: nowMs }: NameserviceStatus): readonly string[] {
+function renderActions({ actions, atMs: nowMs }: StatusJson): readonly string[] {
   if (actions.length === 0) return []
   const lines = actions.slice(-ACTIONS_MAX).map(action => `  ${describeAction(action, nowMs)}`)
   return ['', 'recent automatic actions (the commands history and explain say more):', ...lines]
 }
 
 export function describeAction(
-  { atMs, text }: NameserviceStatus['actions'][number],
+  { atMs, text }: StatusJson['actions'][number],
   nowMs: number,
 ): string {
   return `${timeOfDay(atMs)}, ${ageText(Math.max(0, nowMs - atMs))} ago: ${text}`
@@ -120,7 +117,7 @@ export function describeFacts(found: Found): readonly string[] {
   )
 }
 
-function renderNameNodes(status: NameserviceStatus, page: Page): readonly string[] {
+function renderNameNodes(status: StatusJson, page: Page): readonly string[] {
   const headings = ['NAMENODE', 'STATE', 'HEALTH', 'CONTROLLER', 'FENCING', 'LAST TXID']
   const cells = [stateText, healthText, controllerText, fencingText, txidText]
   const rows = status.nameNodes.map(node => [node.id, ...cells.map(cell => cell(node, status))])
@@ -142,7 +139,7 @@ function healthText({ isHealthy, stall }: NameNodeStatus): string {
   return stall && isHealthy !== false ? 'STALLED' : choose(isHealthy, 'healthy', 'UNHEALTHY')
 }
 
-function controllerText({ controller }: NameNodeStatus, { atMs }: NameserviceStatus): string {
+function controllerText({ controller }: NameNodeStatus, { atMs }: StatusJson): string {
   if (controller === null) return '-'
   const { isAlive, lock } = controller
   const holds = lock === null ? '' : `has the lock, ${ageText(atMs - lock.sinceMs)}`
@@ -177,7 +174,7 @@ function choose(value: boolean | null, yes: string, no: string): string {
  * Formats one summary line for each group of daemons, such as the JournalNodes. The lines do not
  * name the daemons that are down, because the list of problems in the same output already does.
  */
-export function renderServices(status: NameserviceStatus): readonly string[] {
+export function renderServices(status: StatusJson): readonly string[] {
   const { coordinationServers: servers, journalNodes } = status
   const lines: string[] = []
   if (servers.length > 0) {
@@ -212,7 +209,7 @@ export function renderServices(status: NameserviceStatus): readonly string[] {
   return [...lines, ...renderForecast(status)]
 }
 
-export function renderForecast({ hostLoss, nameNodes }: NameserviceStatus): readonly string[] {
+export function renderForecast({ hostLoss, nameNodes }: StatusJson): readonly string[] {
   if (!hostLoss) return []
   const active = nameNodes.find(({ state }) => state === 'active')?.id
   const { text, remedy, assumptions = [] } = hostLoss
@@ -226,7 +223,7 @@ export function renderForecast({ hostLoss, nameNodes }: NameserviceStatus): read
 type DaemonSoftware = readonly [name: string, software: Software]
 
 /** Formats which software each daemon runs. Daemons of one kind with the same software share a row. */
-export function renderSoftware(status: NameserviceStatus, page: Page): readonly string[] {
+export function renderSoftware(status: StatusJson, page: Page): readonly string[] {
   const { nameNodes, journalNodes, coordinationServers } = status
   const kinds: Readonly<Record<string, readonly DaemonSoftware[]>> = {
     NameNode: nameNodes.map(({ id, software }) => [id, software]),

@@ -1,5 +1,5 @@
 /** Asks the controllers for a failover, and waits until they have finished. */
-import type { NameserviceStatus } from '@baton/diagnosis/status'
+import type { StatusJson } from '@baton/diagnosis/status'
 import { CONTROLLER_KEYS, HAADMIN_KEYS, isDenial, zkfcAddress } from '@baton/hadoop'
 import { batonCmd } from '@baton/hadoop/cluster-commands'
 import { durationText, sleep } from '@baton/runtime'
@@ -30,7 +30,7 @@ export interface MoveResult {
    * NameNode is now active and the old one is not.
    */
   readonly error: string | undefined
-  readonly status: NameserviceStatus
+  readonly status: StatusJson
 }
 
 /**
@@ -103,7 +103,7 @@ async function requestMove(
 async function untilSettled(
   { io, runtime: { clock }, watch, completeCommands }: Tools,
   signal: AbortSignal | undefined,
-): Promise<NameserviceStatus> {
+): Promise<StatusJson> {
   let busyAtMs = clock.now()
   let printed = ''
   for (;;) {
@@ -127,7 +127,7 @@ async function untilSettled(
 /**
  * Describes the transition or fencing that is in progress, or returns undefined if there is none.
  */
-function workIn({ nameNodes }: NameserviceStatus): string | undefined {
+function workIn({ nameNodes }: StatusJson): string | undefined {
   for (const { id, controller } of nameNodes) {
     const { transition, fencing } = controller?.report ?? {}
     if (transition) return `${id} is still becoming ${transition.to}`

@@ -1,6 +1,6 @@
 import { completeFields, QUEUE_PROOF_MS } from '@baton/hadoop'
 import { sleep } from '@baton/runtime'
-import type { NameNodeStatus, NameserviceStatus } from '@baton/diagnosis/status'
+import type { NameNodeStatus, StatusJson } from '@baton/diagnosis/status'
 import type { ControllerEvent } from '@baton/zkfc'
 import {
   isHeldUpByStall,
@@ -28,7 +28,7 @@ const ATTEMPTS_MAX = 3
 const PAUSE_MS = 1_000
 
 export interface PreflightResult {
-  readonly status: NameserviceStatus
+  readonly status: StatusJson
   readonly plan: Preflight | NoSwitchover
   readonly events: readonly ControllerEvent[]
 }
@@ -109,7 +109,7 @@ async function checkRepeatedly(
 }
 
 /** A caller who may not even ask the NameNodes has to repeat this command, and not the status. */
-function withOwnAdvice(tools: Tools, status: NameserviceStatus): NameserviceStatus {
+function withOwnAdvice(tools: Tools, status: StatusJson): StatusJson {
   const remedy = tools.completeCommands(tools.adviceOnDenial)
   const findings = status.findings.map(one =>
     one.rule === 'not-let-in' && status.denied ? { ...one, remedy } : one,

@@ -1,9 +1,5 @@
 /** The connections that a switchover or a drill uses to query and command the controllers. */
-import {
-  adviceOnRights,
-  type NameserviceStatus,
-  type NameserviceWatch,
-} from '@baton/diagnosis/status'
+import { adviceOnRights, type StatusJson, type NameserviceWatch } from '@baton/diagnosis/status'
 import {
   commandCompleter,
   type CompleteCommands,
@@ -120,6 +116,6 @@ export async function probeAccess(
   return isDenied ? answer.why : undefined
 }
 
-export function isActive({ nameNodes }: NameserviceStatus, id: string): boolean {
+export function isActive({ nameNodes }: StatusJson, id: string): boolean {
   return nameNodes.some(node => node.id === id && node.state === 'active')
 }

@@ -2,7 +2,7 @@
  * The inputs of `baton check`: the configuration files of several hosts, and the answers of the
  * running daemons.
  */
-import type { NameserviceStatus } from '../status/verdict/status.ts'
+import type { StatusJson } from '../status/verdict/status.ts'
 import type { Configuration } from '@baton/hadoop'
 import type { QuorumVerifier, ServerConfig } from '@baton/server'
 import type { Found } from './findings.ts'
@@ -111,7 +111,7 @@ export interface OpenZnode {
  */
 export interface Running {
   readonly site: Site
-  readonly statuses: readonly NameserviceStatus[]
+  readonly statuses: readonly StatusJson[]
   readonly servers: readonly RunningServer[]
   readonly addresses: HostAddresses
   readonly clocks: readonly HostClock[]

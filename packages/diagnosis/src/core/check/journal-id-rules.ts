@@ -2,7 +2,7 @@
 import { effectiveKey } from '@baton/hadoop'
 import { batonCmd } from '@baton/hadoop/cluster-commands'
 import { majorityOf } from '@baton/runtime'
-import type { NameserviceStatus } from '../status/verdict/status.ts'
+import type { StatusJson } from '../status/verdict/status.ts'
 import { named } from '../subjects.ts'
 import type { Running } from './facts.ts'
 import type { Found, Rule } from './findings.ts'
@@ -38,21 +38,21 @@ export const JOURNAL_ID_RULES: readonly Rule<Running>[] = [
 ]
 
 /** True if a majority answers without the journal, and no JournalNode has it. */
-function lacksJournal({ journalNodes }: NameserviceStatus): boolean {
+function lacksJournal({ journalNodes }: StatusJson): boolean {
   const answering = journalNodes.filter(({ silence }) => silence === undefined)
   if (answering.length === 0 || answering.some(({ lastTxid }) => lastTxid !== null)) return false
   return answering.length >= majorityOf(journalNodes.length)
 }
 
 /** After a return to a single NameNode, the traces of the former pair prove nothing. */
-function wasEverActive({ nameNodes, namedNodes }: NameserviceStatus): boolean {
+function wasEverActive({ nameNodes, namedNodes }: StatusJson): boolean {
   if (nameNodes.some(({ isWithoutHa }) => isWithoutHa)) return false
   return nameNodes.some(({ state }) => state === 'active') || namedNodes.length > 0
 }
 
 function describeJournal(
   { conf }: Running['site'],
-  { nameservice }: NameserviceStatus,
+  { nameservice }: StatusJson,
 ): Omit<Found, 'remedy'> {
   const node = nameNodesOf(conf).find(({ nameserviceId }) => nameserviceId === nameservice)
   const id = node?.conf.getTrimmed(KEY)?.replace(/^.*\//, '')

@@ -8,7 +8,7 @@ import { HOST_RULES, IDENTITY_RULE_NAMES } from '../rule-names.ts'
 import { hostOf } from '../facts/answers.ts'
 import { locate, toSubject } from '../status/evidence/daemons.ts'
 import type { Finding as StatusFinding } from '../status/rules/index.ts'
-import type { NameserviceStatus } from '../status/verdict/status.ts'
+import type { StatusJson } from '../status/verdict/status.ts'
 import { haveSameSubjects, isAbout, named, type Subject } from '../subjects.ts'
 import type { Running, Server } from './facts.ts'
 import { applyRules, type Finding, type Found, type Rule } from './findings.ts'
@@ -292,7 +292,7 @@ interface Daemon {
   readonly isDenied?: true | undefined
 }
 
-function listDaemons(conf: Running['site']['conf'], status: NameserviceStatus): readonly Daemon[] {
+function listDaemons(conf: Running['site']['conf'], status: StatusJson): readonly Daemon[] {
   const { nameservice, nameNodes, coordinationServers, journalNodes } = status
   return [
     ...nameNodes.flatMap(
@@ -350,10 +350,7 @@ function answersAnything({ site, statuses }: Running): boolean {
     .some(({ silence, isRefusing }) => silence === undefined || isRefusing)
 }
 
-function findSilentDaemons(
-  { site: { conf } }: Running,
-  status: NameserviceStatus,
-): readonly Found[] {
+function findSilentDaemons({ site: { conf } }: Running, status: StatusJson): readonly Found[] {
   const { findings } = status
   // During a conversion, the daemons must start in the order that this finding gives.
   if (findings.some(({ rule }) => rule === 'without-ha')) return []

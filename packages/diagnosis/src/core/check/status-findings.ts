@@ -3,7 +3,7 @@ import { effectiveKey, type Configuration } from '@baton/hadoop'
 import type { Found as SharedFound, Named } from '../findings.ts'
 import { ruleOf, type Finding as StatusFinding } from '../status/rules/index.ts'
 import type { ShownInCheck } from '../status/rules/rule.ts'
-import type { NameserviceStatus } from '../status/verdict/status.ts'
+import type { StatusJson } from '../status/verdict/status.ts'
 import type { Finding, Found, Severity } from './findings.ts'
 import { findFilesThatSet } from './name-nodes.ts'
 
@@ -15,7 +15,7 @@ const SAME_SEVERITY: Readonly<Record<StatusFinding['severity'], Severity>> = {
   notice: 'notice',
 }
 
-export function repeatStatus(conf: Configuration, status: NameserviceStatus): readonly Finding[] {
+export function repeatStatus(conf: Configuration, status: StatusJson): readonly Finding[] {
   return status.findings.flatMap(finding => {
     const shown = chooseDisplay(finding, status)
     if (shown === undefined) return []
@@ -33,10 +33,7 @@ export function repeatStatus(conf: Configuration, status: NameserviceStatus): re
   })
 }
 
-function chooseDisplay(
-  finding: StatusFinding,
-  status: NameserviceStatus,
-): ShownInCheck | undefined {
+function chooseDisplay(finding: StatusFinding, status: StatusJson): ShownInCheck | undefined {
   const { check } = ruleOf(finding)
   const shown = typeof check === 'function' ? check(finding, status) : check
   if (shown === false) return undefined

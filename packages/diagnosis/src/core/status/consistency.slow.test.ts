@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { findCause, listCauses } from '../findings.ts'
 import type { NameserviceFacts } from '../facts/facts.ts'
-import { buildStatus, type NameserviceStatus } from './verdict/status.ts'
+import { buildStatus, type StatusJson } from './verdict/status.ts'
 import { EXIT_CODES } from './verdict/verdict.ts'
 import {
   answered,
@@ -20,12 +20,12 @@ import { asPiped } from '../../../../runtime/test/as-piped.ts'
 
 /* Generates clusters in which a few things are wrong, and checks that no report contradicts itself. */
 
-const has = ({ findings }: NameserviceStatus, ...severities: string[]): boolean =>
+const has = ({ findings }: StatusJson, ...severities: string[]): boolean =>
   findings.some(({ severity }) => severities.includes(severity))
 const countOf = (list, isIt): number => list.filter(isIt).length
-const adviceOf = ({ findings }: NameserviceStatus): string =>
+const adviceOf = ({ findings }: StatusJson): string =>
   findings.map(({ remedy }) => remedy).join('\n')
-const saysNobody = ({ verdict }: NameserviceStatus): boolean =>
+const saysNobody = ({ verdict }: StatusJson): boolean =>
   verdict.survival.startsWith('No standby can take over')
 
 /** Pairs of a warning, and the advice that must not stand on the same screen without a condition. */
@@ -36,7 +36,7 @@ const FORBIDDEN = [
 ] as const
 
 /** Each entry returns true if the report keeps the rule that its name states. */
-const RULES: Record<string, (status: NameserviceStatus, facts) => boolean> = {
+const RULES: Record<string, (status: StatusJson, facts) => boolean> = {
   'the exit code is 0 exactly if nothing worse than a warning was found': status =>
     (EXIT_CODES[status.verdict.outcome] === 0) === !has(status, 'critical', 'error', 'unclear'),
   'the exit code is 2 exactly if not one NameNode is active': ({ verdict, nameNodes, findings }) =>

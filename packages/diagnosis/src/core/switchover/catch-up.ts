@@ -10,7 +10,7 @@ import { isAbout } from '../subjects.ts'
 import type { TailingPeriods } from '../comparison/tailing.ts'
 import { estimateLoadMs } from '../status/takeover/edit-loading.ts'
 import { ruleOf } from '../status/rules/index.ts'
-import type { NameNodeStatus, NameserviceStatus } from '../status/verdict/status.ts'
+import type { NameNodeStatus, StatusJson } from '../status/verdict/status.ts'
 
 const SAVING_MS_MIN = 2_000
 /** A host that stalls for a shorter time is not taken to be gone. */
@@ -86,7 +86,7 @@ export function hasCaughtUp(
 }
 
 /** True if neither the NameNode `id` nor its controller answers. */
-export function isHostSilent({ nameNodes }: NameserviceStatus, id: string): boolean {
+export function isHostSilent({ nameNodes }: StatusJson, id: string): boolean {
   return nameNodes.some(
     node => node.id === id && node.state === null && node.controller?.isAlive === false,
   )
@@ -97,7 +97,7 @@ export function isHostSilent({ nameNodes }: NameserviceStatus, id: string): bool
  * `silentMs` is the time for which `isHostSilent` has been true for the target.
  */
 export function whyNotWait(
-  { nameNodes, findings }: NameserviceStatus,
+  { nameNodes, findings }: StatusJson,
   ids: { readonly from: string; readonly to: string },
   silentMs = 0,
 ): string | undefined {

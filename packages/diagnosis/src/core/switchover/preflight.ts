@@ -1,6 +1,6 @@
 /** The checks that must pass before a switchover. This module does no I/O. */
 import { batonCmdOnOne } from '@baton/hadoop/cluster-commands'
-import type { Finding, NameNodeStatus, NameserviceStatus } from '../../status.ts'
+import type { Finding, NameNodeStatus, StatusJson } from '../../status.ts'
 import {
   causeOfPause,
   describeEndOfPause,
@@ -72,7 +72,7 @@ const BLOCKING: readonly Finding['severity'][] = ['critical', 'error']
  * undefined, the most suitable standby is the target.
  */
 export function preflight(
-  status: NameserviceStatus,
+  status: StatusJson,
   to: string | undefined,
   pauses: readonly Pause[],
   permissions: Permissions = {},
@@ -147,7 +147,7 @@ function checkPause(pauses: readonly Pause[], endsPause: boolean): Check {
  * A controller deletes only its own breadcrumb. Hadoop's also leaves it if the step-down takes over 5 s,
  * and the target then fences the old NameNode.
  */
-function deletesBreadcrumb({ findings }: NameserviceStatus, from: NameNodeStatus): boolean {
+function deletesBreadcrumb({ findings }: StatusJson, from: NameNodeStatus): boolean {
   const isOwn = findings.every(({ rule }) => rule !== 'breadcrumb-of-other')
   return isOwn && Boolean(from.controller?.report)
 }
@@ -238,7 +238,7 @@ function checkProtection(
 }
 
 function explainObserver(
-  status: NameserviceStatus,
+  status: StatusJson,
   { id, state, controller }: NameNodeStatus,
 ): readonly Finding[] {
   if (state !== 'observer') return []
@@ -256,7 +256,7 @@ function explainObserver(
 }
 
 function explainRisk(
-  status: NameserviceStatus,
+  status: StatusJson,
   { id }: NameNodeStatus,
   safeModeRisk: SafeModeRisk | null,
 ): readonly Finding[] {
@@ -348,7 +348,7 @@ function judgeFencing({ fencing }: NameNodeStatus, hasLease: boolean): Omit<Chec
 }
 
 function runChecks(
-  { coordinationServers, lacksServerQuorum, journalNodes, findings, hostLoss }: NameserviceStatus,
+  { coordinationServers, lacksServerQuorum, journalNodes, findings, hostLoss }: StatusJson,
   from: NameNodeStatus,
   to: NameNodeStatus,
   allowLag: boolean,
@@ -452,7 +452,7 @@ function controllerCheck({ id, controller }: NameNodeStatus): Check {
  * Checks that a majority of the JournalNodes accepts edits. Those that deny the caller may still
  * work, so the result is unknown if they would complete the majority.
  */
-function journalCheck(nodes: NameserviceStatus['journalNodes']): Check {
+function journalCheck(nodes: StatusJson['journalNodes']): Check {
   const writing = nodes.map(one => one.lastTxid !== null && one.faults.length === 0)
   const denying = nodes.filter(({ isDenied }) => isDenied).length
   const check = countJournalNodes(writing)

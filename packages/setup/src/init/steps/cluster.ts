@@ -1,5 +1,5 @@
 /** Asks and tells the cluster's daemons, with the commands that an operator would use. */
-import type { NameserviceStatus } from '@baton/diagnosis/status'
+import type { StatusJson } from '@baton/diagnosis/status'
 import { batonCmd } from '@baton/hadoop/cluster-commands'
 import { cmd, isMajority, parseAddress } from '@baton/runtime'
 import { processesOf } from '@baton/host/daemons/daemons'
@@ -201,8 +201,8 @@ export async function isNn1Active(step: Step): Promise<boolean> {
   return (await baton(step, ['haadmin', '-getServiceState', 'nn1'])).stdout.trim() === 'active'
 }
 
-async function readStatus(step: Step): Promise<NameserviceStatus | undefined> {
-  type Listed = { readonly nameservices: readonly NameserviceStatus[] }
+async function readStatus(step: Step): Promise<StatusJson | undefined> {
+  type Listed = { readonly nameservices: readonly StatusJson[] }
   return (await parseJsonOutput<Listed>(baton(step, ['status', '--json'])))?.nameservices?.[0]
 }
 

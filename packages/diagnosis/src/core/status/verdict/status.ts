@@ -1,4 +1,4 @@
-/** The status of a nameservice. `baton status`, the web page and the metrics all show it. */
+/** Builds the JSON of a nameservice's status. The screens, the web page and the metrics are made from it. */
 import type { ServiceState, Stall } from '@baton/hadoop'
 import { durationText, maxOf, UNKNOWN_SOFTWARE, type Software } from '@baton/runtime'
 import { fencesNothing } from '@baton/zkfc'
@@ -53,7 +53,8 @@ import { reconcile } from '../evidence/reconcile.ts'
 import { findOwnLock } from '../../standing/lock.ts'
 import { judgeReadiness } from '../../spare/takeover.ts'
 
-export interface NameserviceStatus {
+/** One entry of `nameservices` in `baton status --json`. Users rely on its fields. */
+export interface StatusJson {
   readonly nameservice: string
   /** The time at which the components were queried, in ms since 1970. */
   readonly atMs: number
@@ -193,7 +194,7 @@ export interface JournalNodeStatus extends Silence {
   readonly hasWritten?: true
 }
 
-export function buildStatus(answers: NameserviceFacts): NameserviceStatus {
+export function buildStatus(answers: NameserviceFacts): StatusJson {
   const facts = reconcile(answers)
   const findings = collectFindings(facts)
   const { verdict, allowsTakeover } = decideVerdict(facts, findings)
