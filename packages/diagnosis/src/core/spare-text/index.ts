@@ -1,5 +1,5 @@
 export { listActive, reportOf, stateOf, valueOf } from '../facts/answers.ts'
-export type { ControllerFacts, CoordinationServerFacts, NameNodeFacts } from '../facts/facts.ts'
+export type { ControllerFacts, CoordinationServerFacts } from '../facts/facts.ts'
 export { seatsOf, txidOf } from '../facts/observation.ts'
 export type { JournalSeat, Observation, StopFacts } from '../facts/observation.ts'
 export { hasRole } from '../spare/roles.ts'
