@@ -1,6 +1,6 @@
 /** Formats the status of a nameservice that has a fault, so that it fits one screen. */
 import { listCauses, isAbout, type SubjectKind } from '@baton/diagnosis/findings'
-import { isPresentFault, type Finding, type StatusJson } from '@baton/diagnosis/status'
+import { isPresentFault, isUsable, type Finding, type StatusJson } from '@baton/diagnosis/status'
 import type { AutomaticAction } from '@baton/zkfc'
 import { renderLogs } from '../shared/reports/render-logs.ts'
 import { locateManual } from '../shared/about.ts'
@@ -155,10 +155,7 @@ function listUnaffected(status: StatusJson): readonly string[] {
           isSpared('zkfc', id) &&
           isSpared('nameservice', status.nameservice),
     ),
-    JournalNodes: journalNodes.map(
-      ({ address, lastTxid, faults }) =>
-        lastTxid !== null && faults.length === 0 && isSpared('journalnode', address),
-    ),
+    JournalNodes: journalNodes.map(one => isUsable(one) && isSpared('journalnode', one.address)),
     'coordination servers': coordinationServers.map(
       ({ address, mode }) => mode !== null && isSpared('server', address),
     ),

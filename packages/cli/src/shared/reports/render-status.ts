@@ -5,10 +5,11 @@
 import { listCauses, haveSameSubjects, type Found } from '@baton/diagnosis/findings'
 import {
   FENCES_NOTHING,
+  isUsable,
   type Finding,
   type NameNodeStatus,
-  type StatusJson,
   type Severity,
+  type StatusJson,
   type Verdict,
 } from '@baton/diagnosis/status'
 import { ageText, maxOf, softwareText, type Software } from '@baton/runtime'
@@ -194,7 +195,7 @@ export function renderServices(status: StatusJson): readonly string[] {
     const ours = answering.filter(({ faults }) => !faults.includes('otherCluster'))
     const newest = maxOf(ours.map(({ lastTxid }) => lastTxid ?? 0))
     const epoch = maxOf(ours.map(one => one.epoch ?? 0))
-    const usableCount = answering.filter(({ faults }) => faults.length === 0).length
+    const usableCount = journalNodes.filter(isUsable).length
     const usable = usableCount === answering.length ? '' : `, only ${usableCount} usable`
     const held = ours.length === 0 ? '' : `, up to txid ${newest}, epoch ${epoch}`
     const blankCount = journalNodes.filter(

@@ -84,6 +84,17 @@ export function faultsOf({ answer }: JournalNodeFacts): readonly JournalFault[] 
   return valueOf(answer)?.faults ?? []
 }
 
+/** True if a JournalNode in the JSON of a status has answered, and has no fault. */
+export function isUsable({
+  lastTxid,
+  faults,
+}: {
+  readonly lastTxid: number | null
+  readonly faults: readonly JournalFault[]
+}): boolean {
+  return lastTxid !== null && faults.length === 0
+}
+
 /** True if a JournalNode is unreachable or not formatted. */
 export function isMissing({ answer }: JournalNodeFacts): boolean {
   return answer.kind === 'silent' || (answer.kind === 'answered' && answer.value === null)

@@ -11,6 +11,7 @@ import {
 import { isSerious } from '../comparison/differences.ts'
 import { isMajority } from '../spare/majority.ts'
 import { locate } from '../status/evidence/daemons.ts'
+import { isUsable } from '../standing/journal-node.ts'
 import { findFaultIn } from '../standing/server.ts'
 import { describeDoubt } from '../standing/readiness.ts'
 import { transitionCommand } from '../standing/observer-commands.ts'
@@ -453,7 +454,7 @@ function controllerCheck({ id, controller }: NameNodeStatus): Check {
  * work, so the result is unknown if they would complete the majority.
  */
 function journalCheck(nodes: StatusJson['journalNodes']): Check {
-  const writing = nodes.map(one => one.lastTxid !== null && one.faults.length === 0)
+  const writing = nodes.map(isUsable)
   const denying = nodes.filter(({ isDenied }) => isDenied).length
   const check = countJournalNodes(writing)
   if (denying === 0 || check.isOk) return check
