@@ -1,6 +1,7 @@
 import { Configuration, ConfigurationError } from '@baton/hadoop'
 import { silentLogger } from '@baton/runtime'
 import { expect, test } from 'vitest'
+import { FakeExec, never, NN1 } from '../../test/fencing/fake-exec.ts'
 import { ReloadedFencers } from './reloaded-fencers.ts'
 
 const METHODS = 'dfs.ha.fencing.methods'
@@ -11,7 +12,7 @@ const confOf = (methods, more = {}) =>
 const FIRST = { methodCount: 1 }
 
 /** Creates and starts a `ReloadedFencers` that reloads its configuration from `files`. */
-function started(files) {
+function started(files, exec = undefined) {
   const timers = []
   const clock = {
     after: (ms, run) => {
@@ -21,7 +22,7 @@ function started(files) {
     every: () => () => {},
   }
   const reloaded = new ReloadedFencers({
-    runtime: { clock, logger: silentLogger },
+    runtime: { clock, exec, logger: silentLogger },
     environment: {},
     conf: confOf('shell(first)'),
     reload: async () => files(),
@@ -82,6 +83,24 @@ test('the controller reports changed configuration keys that take effect only af
     },
   ])
 })
+
+test.each([
+  {},
+  { 'dfs.ha.automatic-failover.enabled': 'false' },
+  { 'dfs.ha.automatic-failover.enabled.ns': 'false' },
+])(
+  "a running controller's scripts see automatic failover, although its files now have %j",
+  async more => {
+    const exec = new FakeExec(() => ({}))
+    const { reloaded } = started(() => confOf('shell(second)', more), exec)
+    await reloaded.refresh()
+    await reloaded.get('nn2').methods[0].tryFence({ target: NN1, role: 'zkfc', signal: never() })
+    const seen = Object.entries(exec.runs[0].options.env).filter(([name]) =>
+      /^dfs_ha_automatic.failover_enabled/.test(name),
+    )
+    expect(new Set(seen.map(([, value]) => value))).toEqual(new Set(['true']))
+  },
+)
 
 test('reloading the configuration from a hung disk delays fencing by at most 200 ms', async () => {
   const { reloaded, timers } = started(() => new Promise(() => {}))

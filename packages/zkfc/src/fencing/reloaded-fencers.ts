@@ -1,4 +1,4 @@
-import { ConfigurationError, promoteKeys } from '@baton/hadoop'
+import { automaticFailoverKey, ConfigurationError, promoteKeys } from '@baton/hadoop'
 import type { Configuration } from '@baton/hadoop'
 import { DiskError, within } from '@baton/runtime'
 import type { Cancel, Runtime } from '@baton/runtime'
@@ -137,9 +137,11 @@ export class ReloadedFencers {
    */
   #createFencers(conf: Configuration): ReadonlyMap<string, NodeFencer> {
     const { nameserviceId, runtime, environment } = this.#options
+    // This controller still fails over if the files no longer say so, and scripts fence only then.
+    const automatic = conf.with([[automaticFailoverKey(conf, nameserviceId), 'true']])
     return new Map(
       [...this.#fencers.keys()].map(namenodeId => {
-        const own = promoteKeys(conf, nameserviceId, namenodeId)
+        const own = promoteKeys(automatic, nameserviceId, namenodeId)
         const fencer = NodeFencer.create(own, runtime, { environment, namenodeId })
         if (fencer.methodCount > 0) return [namenodeId, fencer]
         throw new BadFencingConfigurationError(`${FENCING_METHODS_KEY} names no method any more`)
