@@ -33,7 +33,7 @@ export class Lease {
   #isReleased = false
   #wasLost = false
   #isSignalTaken = false
-  #lastIsHeld = true
+  #hasSaidNotHeld = false
   /** True if `signal` or `isHeld` has told the holder to stop, so that its work may be incomplete. */
   #wasToldToStop = false
   readonly #onRelease: (() => void)[] = []
@@ -61,8 +61,9 @@ export class Lease {
    * the session has survived.
    */
   get isHeld(): boolean {
-    this.#lastIsHeld = !this.isInDoubt
-    return this.#lastIsHeld
+    const { isInDoubt } = this
+    this.#hasSaidNotHeld ||= isInDoubt
+    return !isInDoubt
   }
 
   /** @internal The opposite of `isHeld`, for a caller who is not the holder. */
@@ -80,7 +81,7 @@ export class Lease {
     this.#isReleased = true
     const hold = this.#hold
     this.#wasLost = !hold.isHeld
-    this.#wasToldToStop = !this.#lastIsHeld || (this.#isSignalTaken && hold.lost.signal.aborted)
+    this.#wasToldToStop = this.#hasSaidNotHeld || (this.#isSignalTaken && hold.lost.signal.aborted)
     hold.count -= 1
     for (const run of this.#onRelease.splice(0)) run()
     if (hold.count > 0) {

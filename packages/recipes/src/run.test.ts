@@ -97,7 +97,7 @@ describe.each(REENTRANT)('inside run of %s', (_, make) => {
       }
       await lock.run(async lease => {
         await outage()
-        expect(lease.isHeld).toBe(false)
+        expect((lease.leases?.[0] ?? lease).isInDoubt).toBe(true)
         await lock.run(outage)
         expect(lease.isHeld).toBe(true)
       })
@@ -267,6 +267,7 @@ describe.each(Object.entries(LOCKS))('run of %s', (_, make) => {
       const running = make(zk).run(async lease => {
         world.restartServer(1.5 * SESSION_TIMEOUT_MS)
         while (!mustStop(lease)) await wait(100)
+        while (!lease.isHeld) await wait(100)
         return 'half done'
       })
       await expect(running).rejects.toMatchObject({ name: 'LockLostError', result: 'half done' })
