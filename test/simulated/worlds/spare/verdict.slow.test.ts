@@ -82,7 +82,7 @@ test('after a yes in a damaged cluster, writes succeed', async () => {
   for (let seed = 1; seed <= SEED_COUNT; seed++) if (await damageAndAct(seed)) allowedCount++
   expect(allowedCount / SEED_COUNT).toBeGreaterThan(0.2)
   expect(allowedCount / SEED_COUNT).toBeLessThan(1)
-}, 600_000)
+})
 
 /** In these states, an idle cluster looks healthy to all but one of the sources. */
 test.each([
