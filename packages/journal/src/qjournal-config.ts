@@ -7,7 +7,7 @@ import {
 } from '@baton/hadoop'
 import type { Configuration } from '@baton/hadoop'
 import { maxOf } from '@baton/runtime'
-import type { QuorumTimeouts } from './core/writer/inputs-and-effects.ts'
+import type { QuorumTimeouts } from './core/writer/writer-options.ts'
 
 /** The fields of `QuorumJournalOptions` that come from the configuration. */
 export interface ConfiguredQuorum {

@@ -2,14 +2,14 @@
 import type { PrepareRecoveryResponse } from '@baton/hadoop'
 import { QuorumError } from '../src/core/writer/quorum-error.ts'
 import type { NodeOutcome } from '../src/core/writer/quorum-call.ts'
-import { QUORUM_TIMEOUTS } from '../src/core/writer/inputs-and-effects.ts'
+import { QUORUM_TIMEOUTS } from '../src/core/writer/writer-options.ts'
 import type {
   EveryNodeCall,
   NodeCall,
   QuorumEffect,
   QuorumInput,
   WriterOptions,
-} from '../src/core/writer/inputs-and-effects.ts'
+} from '../src/core/writer/writer-options.ts'
 import { QuorumJournalManager } from '../src/core/writer/quorum-journal-manager.ts'
 import { NAMESPACE, ops, startOp } from './journal-world.ts'
 

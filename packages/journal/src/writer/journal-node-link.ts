@@ -14,7 +14,7 @@ import type {
   NodeMethod,
   RequestTo,
   ResponseOf,
-} from '../core/writer/inputs-and-effects.ts'
+} from '../core/writer/writer-options.ts'
 
 /** The default of Hadoop's `ipc.client.connect.timeout`. */
 const CONNECT_TIMEOUT_MS = 20_000

@@ -10,13 +10,13 @@ import { JournalNodeLink } from './journal-node-link.ts'
 import { READ_OP_BYTES_MAX } from '../core/edit-log/edit-log-reader.ts'
 import type { QuorumError } from '../core/writer/quorum-error.ts'
 import type { NodeWord } from '../core/writer/quorum-error.ts'
-import { QUEUED_EDITS_BYTES_MAX, QUORUM_TIMEOUTS } from '../core/writer/inputs-and-effects.ts'
+import { QUEUED_EDITS_BYTES_MAX, QUORUM_TIMEOUTS } from '../core/writer/writer-options.ts'
 import type {
   NodeCall,
   QuorumEffect,
   QuorumInput,
   QuorumTimeouts,
-} from '../core/writer/inputs-and-effects.ts'
+} from '../core/writer/writer-options.ts'
 import { QuorumJournalManager } from '../core/writer/quorum-journal-manager.ts'
 import { QuorumInputStream } from './quorum-input-stream.ts'
 import type { EditsHandler, ReadOptions } from './quorum-input-stream.ts'

@@ -20,7 +20,7 @@ import type {
   RequestTo,
   ResponseOf,
   WriterOptions,
-} from './inputs-and-effects.ts'
+} from './writer-options.ts'
 
 export type Answers<M extends NodeMethod> = ReadonlyMap<number, ResponseOf<M>>
 

@@ -9,7 +9,7 @@
 import { assert, joinBytes } from '@baton/runtime'
 import { deadlineIn, hasExpired } from './deadline.ts'
 import type { Deadline } from './deadline.ts'
-import type { NodeCall, NodeMethod } from './inputs-and-effects.ts'
+import type { NodeCall, NodeMethod } from './writer-options.ts'
 import { failureInWords } from './quorum-error.ts'
 import type { NodeFailure } from './quorum-error.ts'
 import type { NodeOutcome, QuorumCall } from './quorum-call.ts'

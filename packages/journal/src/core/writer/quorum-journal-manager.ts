@@ -19,7 +19,7 @@ import { OpenSegment } from './open-segment.ts'
 import { txidOfMajority } from './quorum-call.ts'
 import { failureInWords, parseNewerEpoch, QuorumError } from './quorum-error.ts'
 import type { NodeWord, QuorumErrorKind } from './quorum-error.ts'
-import type { NodeMethod, QuorumEffect, QuorumInput, WriterOptions } from './inputs-and-effects.ts'
+import type { NodeMethod, QuorumEffect, QuorumInput, WriterOptions } from './writer-options.ts'
 import { QuorumRecovery } from './quorum-recovery.ts'
 
 type InputOf<Kind extends QuorumInput['kind']> = Extract<QuorumInput, { kind: Kind }>

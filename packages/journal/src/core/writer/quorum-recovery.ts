@@ -9,7 +9,7 @@
 import type { PrepareRecoveryResponse, SegmentState } from '@baton/hadoop'
 import { assert, maxOf } from '@baton/runtime'
 import type { Answers, AsyncLoggerSet, Question } from './async-logger-set.ts'
-import type { NodeMethod } from './inputs-and-effects.ts'
+import type { NodeMethod } from './writer-options.ts'
 import { QuorumError } from './quorum-error.ts'
 import { chooseSegment } from './segment-recovery-comparator.ts'
 

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { JournalRequest, RequestInfo } from '@baton/hadoop'
-import type { NodeCall } from './inputs-and-effects.ts'
-import { ops, segmentOps } from '../../../test/journal-world.ts'
+import type { NodeCall } from '../core/writer/writer-options.ts'
+import { ops, segmentOps } from '../../test/journal-world.ts'
 import {
   deaf,
   newer,
@@ -12,8 +12,8 @@ import {
   QuorumWorld,
   refused,
   requestOf,
-} from '../../../test/quorum-world.ts'
-import { unreachable, willing, withSegment } from '../../../test/quorum-world.ts'
+} from '../../test/quorum-world.ts'
+import { unreachable, willing, withSegment } from '../../test/quorum-world.ts'
 
 /*
  * Checks the writer's guarantees under random sequences of answers, failures, ticks and requests.

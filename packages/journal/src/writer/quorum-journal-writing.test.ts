@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { op, ops, segmentOps, startOp } from '../../../test/journal-world.ts'
+import { op, ops, segmentOps, startOp } from '../../test/journal-world.ts'
 import {
   deaf,
   errorOf,
@@ -8,9 +8,9 @@ import {
   part,
   QuorumWorld,
   refused,
-} from '../../../test/quorum-world.ts'
-import { unreachable, willing, withSegment } from '../../../test/quorum-world.ts'
-import type { Script } from '../../../test/quorum-world.ts'
+} from '../../test/quorum-world.ts'
+import { unreachable, willing, withSegment } from '../../test/quorum-world.ts'
+import type { Script } from '../../test/quorum-world.ts'
 
 describe('a segment', () => {
   test('a new segment must start at the txid directly after the previous segment', () => {

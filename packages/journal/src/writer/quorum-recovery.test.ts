@@ -7,8 +7,8 @@ import {
   refused,
   requestOf,
   unreachable,
-} from '../../../test/quorum-world.ts'
-import { willing, withSegment } from '../../../test/quorum-world.ts'
+} from '../../test/quorum-world.ts'
+import { willing, withSegment } from '../../test/quorum-world.ts'
 
 describe('an epoch', () => {
   test('a new writer proposes an epoch one above the highest promised epoch that a majority reports', () => {

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { errorOf, ok, part, QuorumWorld, refused, requestOf } from '../../../test/quorum-world.ts'
-import { willing, withSegment } from '../../../test/quorum-world.ts'
+import { errorOf, ok, part, QuorumWorld, refused, requestOf } from '../../test/quorum-world.ts'
+import { willing, withSegment } from '../../test/quorum-world.ts'
 
 describe('a call that needs every JournalNode', () => {
   test('format fails if one JournalNode refuses, and succeeds if all of them accept', () => {

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
-import { LoggerChannel } from './logger-channel.ts'
-import type { Edits } from './logger-channel.ts'
-import { QuorumCall } from './quorum-call.ts'
-import type { NodeMethod } from './inputs-and-effects.ts'
-import { ok, unreachable } from '../../../test/quorum-world.ts'
+import { LoggerChannel } from '../core/writer/logger-channel.ts'
+import type { Edits } from '../core/writer/logger-channel.ts'
+import { QuorumCall } from '../core/writer/quorum-call.ts'
+import type { NodeMethod } from '../core/writer/writer-options.ts'
+import { ok, unreachable } from '../../test/quorum-world.ts'
 
 function channel(bytesMax = 1_000): LoggerChannel {
   const requests = {
