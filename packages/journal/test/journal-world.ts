@@ -5,7 +5,7 @@
 import CRC32 from 'crc-32'
 import type { NamespaceInfo, RequestInfo } from '@baton/hadoop'
 import { Journal } from '../src/core/journal-node/journal.ts'
-import { OP_START_LOG_SEGMENT } from '../src/core/writer/open-segment.ts'
+import { OP_START_LOG_SEGMENT } from '../src/writer/quorum-journal.ts'
 import type {
   JournalCall,
   JournalEffect,

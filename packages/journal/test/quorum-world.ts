@@ -1,16 +1,14 @@
-/* Runs the writer's state machine against fake JournalNodes. Each test decides how they answer. */
+/* Runs the writer against fake JournalNodes. Each test decides how they answer. */
+import { setImmediate as settled } from 'node:timers/promises'
 import type { PrepareRecoveryResponse } from '@baton/hadoop'
+import { silentLogger } from '@baton/runtime'
+import { SimRandom } from '@baton/simulation'
+import { onTestFinished } from 'vitest'
 import { QuorumError } from '../src/core/writer/quorum-error.ts'
 import type { NodeOutcome } from '../src/core/writer/quorum-call.ts'
-import { QUORUM_TIMEOUTS } from '../src/core/writer/writer-options.ts'
-import type {
-  EveryNodeCall,
-  NodeCall,
-  QuorumEffect,
-  QuorumInput,
-  WriterOptions,
-} from '../src/core/writer/writer-options.ts'
-import { QuorumJournalManager } from '../src/core/writer/quorum-journal-manager.ts'
+import type { NodeCall } from '../src/core/writer/writer-options.ts'
+import { JournalNodeLink } from '../src/writer/journal-node-link.ts'
+import { QuorumJournal, type QuorumJournalOptions } from '../src/writer/quorum-journal.ts'
 import { NAMESPACE, ops, startOp } from './journal-world.ts'
 
 /**
@@ -68,89 +66,137 @@ export function part(
   return { segmentState: { startTxId, endTxId, isInProgress }, lastWriterEpoch: 1, ...rest }
 }
 
+/** Maps the address of each fake JournalNode to the functions that replace those of its link. */
+const fakeLinks = new WeakMap()
+let areLinksFake = false
+
+function fakeLinksInThisTest(): void {
+  if (areLinksFake) return
+  const { prototype } = JournalNodeLink
+  const { call, abandon } = prototype
+  prototype.call = function (made) {
+    return fakeLinks.get(this.address).call(made)
+  }
+  prototype.abandon = function () {
+    fakeLinks.get(this.address).abandon()
+  }
+  areLinksFake = true
+  onTestFinished(() => {
+    Object.assign(prototype, { call, abandon })
+    areLinksFake = false
+  })
+}
+
+/**
+ * Each action resolves when the writer has nothing left to do. An action that makes a request
+ * resolves with a ticket, under which `results` has the result once the request has ended.
+ */
 export class QuorumWorld {
-  readonly core: QuorumJournalManager
+  readonly writer: QuorumJournal
   /** All calls ever made, in order. */
   readonly made: Made[] = []
   readonly underWay = new Map<number, NodeCall>()
   readonly results = new Map<number, unknown>()
-  readonly effects: QuorumEffect[] = []
+  readonly timers = new Set<{ dueMs: number; run: () => void }>()
+  readonly rollsWanted: string[] = []
+  readonly abandoned: number[] = []
+  readonly warnings: string[] = []
+  ended: QuorumError | undefined
   script: Script
   now = 1_000
+  readonly #answerers = new Map<number, (outcome: NodeOutcome) => void>()
   #ticket = 0
   #beginTxid = 0
 
-  constructor(script: Script = willing, options: Partial<WriterOptions> = {}) {
+  constructor(script: Script = willing, options: Partial<QuorumJournalOptions> = {}) {
     this.script = script
     const journalNodes = ['a', 'b', 'c'].map(host => ({ host, port: 8485 }))
-    this.core = new QuorumJournalManager({
+    fakeLinksInThisTest()
+    for (const [node, address] of journalNodes.entries()) {
+      fakeLinks.set(address, {
+        call: call => this.#onCall(node, call),
+        abandon: () => this.abandoned.push(node),
+      })
+    }
+    const clock = { now: () => this.now, after: (ms, run) => this.#after(ms, run) }
+    const logger = { ...silentLogger, warn: (_, text) => this.warnings.push(text) }
+    this.writer = new QuorumJournal({
+      runtime: { clock, logger, random: new SimRandom('writer') },
       journalNodes,
       journalId: 'j',
       namespace: NAMESPACE,
-      timeouts: QUORUM_TIMEOUTS,
-      queuedEditsBytesMax: 10_000,
-      updateCommittedTxid: false,
+      user: 'hdfs',
+      onRollWanted: name => this.rollsWanted.push(name),
       ...options,
     })
+    void this.writer.whenEnded.then(error => (this.ended = error))
   }
 
-  recover(): number {
-    return this.#send(ticket => ({ kind: 'recover', ticket }))
+  recover(): Promise<number> {
+    return this.track(this.writer.recoverUnfinalizedSegments())
   }
-  start(txid: number): number {
-    if (this.core.phase === 'ready') this.#beginTxid = txid
-    return this.#send(ticket => ({ kind: 'startLogSegment', ticket, txid, layoutVersion: -67 }))
+  start(txid: number): Promise<number> {
+    const started = this.writer.startLogSegment(txid, -67)
+    return this.track(started.then(() => void (this.#beginTxid = txid)))
   }
   /** Writes edits. By default, the first op of a segment is its start op. */
-  journal(firstTxid: number, count = 1, records = this.#records(firstTxid, count)): number {
-    return this.#send(ticket => ({ kind: 'journal', ticket, firstTxid, count, records }))
+  journal(
+    firstTxid: number,
+    count = 1,
+    records = this.#records(firstTxid, count),
+  ): Promise<number> {
+    return this.track(this.writer.journal(firstTxid, count, records))
   }
   #records(firstTxid: number, count: number): Uint8Array {
     return firstTxid === this.#beginTxid && count === 1 ? startOp(firstTxid) : ops(firstTxid, count)
   }
-  finalize(firstTxid: number, lastTxid: number): number {
-    return this.#send(ticket => ({ kind: 'finalizeLogSegment', ticket, firstTxid, lastTxid }))
+  finalize(firstTxid: number, lastTxid: number): Promise<number> {
+    return this.track(this.writer.finalizeLogSegment(firstTxid, lastTxid))
   }
   /** Finalizes the segment at `lastTxid`, starts the next one and returns its first txid. */
-  roll(lastTxid: number): number {
-    this.finalize(this.#beginTxid, lastTxid)
-    this.start(lastTxid + 1)
-    this.journal(lastTxid + 1)
+  async roll(lastTxid: number): Promise<number> {
+    await this.finalize(this.#beginTxid, lastTxid)
+    await this.start(lastTxid + 1)
+    await this.journal(lastTxid + 1)
     return lastTxid + 1
   }
-  everyNode(call: EveryNodeCall): number {
-    return this.#send(ticket => ({ kind: 'everyNode', ticket, call }))
+  format(force: boolean): Promise<number> {
+    return this.track(this.writer.format(force))
   }
-  purge(minTxidToKeep: number): void {
-    this.step({ kind: 'purgeLogs', minTxidToKeep })
+  async purge(minTxidToKeep: number): Promise<void> {
+    this.writer.purgeLogsOlderThan(minTxidToKeep)
+    await settled()
   }
-  close(): void {
-    this.step({ kind: 'close' })
+  async close(): Promise<void> {
+    this.writer.close()
+    await settled()
   }
-  pass(ms: number): void {
+
+  /** Advances the time by `ms` at once, as if the writer's process had been paused. */
+  async pass(ms: number): Promise<void> {
     this.now += ms
-    this.step({ kind: 'tick' })
+    for (const timer of [...this.timers]) {
+      if (timer.dueMs <= this.now && this.timers.delete(timer)) timer.run()
+    }
+    await settled()
   }
 
   /**
-   * Advances the time by `ms` and stops at each deadline of the writer on the way, as a real timer
-   * would. The writer therefore does not conclude that its process was paused.
+   * Advances the time by `ms` and stops at each timer of the writer on the way. The writer
+   * therefore does not conclude that its process was paused.
    */
-  passSteadily(ms: number): void {
+  async passSteadily(ms: number): Promise<void> {
     const endMs = this.now + ms
-    for (let ticks = 0; ; ticks += 1) {
-      if (ticks > 1_000) throw new Error('the core is due again and again')
-      const { wakeAt } = this.core
-      if (wakeAt > endMs) break
-      this.pass(Math.max(0, wakeAt - this.now))
+    while (this.now < endMs) {
+      const nextMs = Math.min(endMs, ...[...this.timers].map(({ dueMs }) => dueMs))
+      await this.pass(nextMs - this.now)
     }
-    this.now = endMs
   }
 
   /** Recovers the journal and opens a segment at `txid`. */
-  open(txid = 1): this {
-    this.recover()
-    this.start(txid)
+  async open(txid = 1): Promise<this> {
+    await this.recover()
+    await this.start(txid)
     return this
   }
 
@@ -158,22 +204,24 @@ export class QuorumWorld {
    * Recovers the journal, opens a segment at `txid` and writes its `OP_START_LOG_SEGMENT`. The next
    * edit has the txid `txid` + 1.
    */
-  begun(txid = 1): this {
-    this.open(txid).journal(txid)
+  async begun(txid = 1): Promise<this> {
+    await this.open(txid)
+    await this.journal(txid)
     return this
   }
 
-  answer(node: number, outcome: NodeOutcome = ok()): void {
-    this.#answered(node)
-    this.step({ kind: 'answer', node, outcome })
+  async answer(node: number, outcome: NodeOutcome = ok()): Promise<void> {
+    if (!this.underWay.delete(node)) throw new Error(`no call under way at ${node}`)
+    this.#answerers.get(node)?.(outcome)
+    await settled()
   }
 
   /** Makes the function `script` answer all pending and future calls to the JournalNodes. */
-  settle(script: Script): void {
+  async settle(script: Script): Promise<void> {
     this.script = script
     for (const [node, call] of [...this.underWay]) {
-      const outcome = this.underWay.get(node) === call ? script(node, call) : undefined
-      if (outcome !== undefined) this.answer(node, outcome)
+      const outcome = script(node, call)
+      if (outcome !== undefined) await this.answer(node, outcome)
     }
   }
 
@@ -192,46 +240,31 @@ export class QuorumWorld {
         return numTxns === 0 ? '-' : `${firstTxnId}-${firstTxnId + numTxns - 1}`
       })
   }
-  get ended(): unknown {
-    return this.effects.find(({ kind }) => kind === 'ended')
-  }
-  get rollsWanted(): readonly number[] {
-    return this.effects.flatMap(effect => (effect.kind === 'rollWanted' ? [effect.node] : []))
-  }
-  get abandoned(): readonly number[] {
-    return this.effects.flatMap(effect => (effect.kind === 'abandon' ? [effect.node] : []))
-  }
-  get texts(): readonly string[] {
-    return this.effects.flatMap(effect => (effect.kind === 'log' ? [effect.message] : []))
+
+  /** Returns a ticket for a request to the writer. */
+  async track(request: Promise<unknown>): Promise<number> {
+    const ticket = this.#ticket++
+    request.then(
+      result => this.results.set(ticket, result ?? 'done'),
+      error => this.results.set(ticket, error),
+    )
+    await settled()
+    return ticket
   }
 
-  step(input: QuorumInput): void {
-    for (const effect of this.core.step(input, this.now)) {
-      this.effects.push(effect)
-      if (effect.kind === 'call') this.#start(effect.node, effect.call)
-      if (effect.kind === 'done') this.results.set(effect.ticket, effect.result ?? 'done')
-      if (effect.kind === 'failed') this.results.set(effect.ticket, effect.error)
-    }
-    for (const [node, call] of [...this.underWay]) {
-      const outcome = this.underWay.get(node) === call ? this.script(node, call) : undefined
-      if (outcome !== undefined) this.answer(node, outcome)
-    }
-  }
-
-  #start(node: number, call: NodeCall): void {
+  async #onCall(node: number, call: NodeCall): Promise<NodeOutcome> {
     if (this.underWay.has(node)) throw new Error(`two calls under way at ${node}`)
     this.made.push({ node, call })
+    const outcome = this.script(node, call)
+    if (outcome !== undefined) return outcome
     this.underWay.set(node, call)
+    return new Promise(resolve => this.#answerers.set(node, resolve))
   }
 
-  #answered(node: number): void {
-    if (!this.underWay.delete(node)) throw new Error(`no call under way at ${node}`)
-  }
-
-  #send(input: (ticket: number) => QuorumInput): number {
-    const ticket = this.#ticket++
-    this.step(input(ticket))
-    return ticket
+  #after(delayMs: number, run: () => void): () => void {
+    const timer = { dueMs: this.now + delayMs, run }
+    this.timers.add(timer)
+    return () => this.timers.delete(timer)
   }
 }
 

@@ -122,10 +122,9 @@ export class EditLogWriter {
 
   /** Says how far each JournalNode has written, in the words of Hadoop's `QuorumOutputStream`. */
   get report(): string {
-    const { words, skipped, ackedTxids } = this.#journal
-    const nodes = words.map(({ node }, at) => {
-      const state = skipped[at] === true ? ' (will try to re-sync on next segment)' : ''
-      return `${node} (Written txid ${ackedTxids[at]}${state})`
+    const nodes = this.#journal.progress.map(({ name, ackedTxid, isOutOfSync }) => {
+      const state = isOutOfSync ? ' (will try to re-sync on next segment)' : ''
+      return `${name} (Written txid ${ackedTxid}${state})`
     })
     return `Writing segment beginning at txid ${this.#segmentTxid}. \n${nodes.join(', ')}`
   }

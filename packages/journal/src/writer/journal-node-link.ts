@@ -9,12 +9,7 @@ import { formatAddress } from '@baton/runtime'
 import type { Address, Clock } from '@baton/runtime'
 import type { NodeFailure } from '../core/writer/quorum-error.ts'
 import type { NodeOutcome } from '../core/writer/quorum-call.ts'
-import type {
-  NodeCall,
-  NodeMethod,
-  RequestTo,
-  ResponseOf,
-} from '../core/writer/writer-options.ts'
+import type { NodeCall, NodeMethod, RequestTo, ResponseOf } from '../core/writer/writer-options.ts'
 
 /** The default of Hadoop's `ipc.client.connect.timeout`. */
 const CONNECT_TIMEOUT_MS = 20_000
@@ -47,7 +42,7 @@ export class JournalNodeLink {
     try {
       const connection = await this.#connected(timeoutMs)
       isSent = true
-      // The RPC timeout is disabled here. `QuorumJournalManager` enforces its own, which is
+      // The RPC timeout is disabled here. `LoggerChannel` enforces its own, which is
       // extended if this process was paused.
       const response = await connection.call(lookUpMethod(method), request, { rpcTimeoutMs: 0 })
       return { kind: 'ok', response }

@@ -1,121 +1,60 @@
 import { expect, test } from 'vitest'
-import { LoggerChannel } from '../core/writer/logger-channel.ts'
-import type { Edits } from '../core/writer/logger-channel.ts'
-import { QuorumCall } from '../core/writer/quorum-call.ts'
-import type { NodeMethod } from '../core/writer/writer-options.ts'
-import { ok, unreachable } from '../../test/quorum-world.ts'
+import { QuorumWorld, unreachable, willing } from '../../test/quorum-world.ts'
+import type { Script } from '../../test/quorum-world.ts'
 
-function channel(bytesMax = 1_000): LoggerChannel {
-  const requests = {
-    committedTxid: undefined,
-    updateCommittedTxid: false,
-    journal: (_: number, edits: Edits | undefined) => ({
-      method: 'journal' as const,
-      timeoutMs: 100,
-      request: { edits },
-    }),
-    heartbeat: () => ({ method: 'heartbeat' as const, timeoutMs: 50, request: {} }),
-  }
-  return new LoggerChannel(0, requests, bytesMax)
-}
+const thirdIsSilent: Script = (node, call) => (node === 2 ? undefined : willing(node, call))
+const isThirdOutOfSync = (world: QuorumWorld) => world.writer.progress[2]?.isOutOfSync
 
-const work = (method: NodeMethod, quorumCall?: QuorumCall) => ({
-  method,
-  timeoutMs: 100,
-  request: () => ({}),
-  quorumCall,
-})
-const edits = (txid: number, bytes = 10): Edits => ({
-  segmentTxid: 1,
-  firstTxid: txid,
-  lastTxid: txid,
-  records: new Uint8Array(bytes),
+test('the writer sends a batch larger than the queue limit if the queue is empty', async () => {
+  const world = await new QuorumWorld(willing, { queuedEditsBytesMax: 100 }).begun()
+  world.script = thirdIsSilent
+  await world.journal(2, 20)
+  expect(world.written(2)).toEqual(['1-1', '2-21'])
+  expect(isThirdOutOfSync(world)).toBe(false)
+  await world.journal(22)
+  expect(isThirdOutOfSync(world)).toBe(true)
 })
 
-function opened(bytesMax?: number): LoggerChannel {
-  const made = channel(bytesMax)
-  made.addCall(work('startLogSegment'))
-  made.next(0)
-  made.onAnswer(ok())
-  return made
-}
-
-test('the writer sends its calls to a JournalNode one at a time, in order', () => {
-  const made = opened()
-  made.addEdits(edits(1))
-  made.addCall(work('finalizeLogSegment'))
-  expect(made.next(0)?.method).toBe('journal')
-  expect(made.next(0)).toBeUndefined()
-  made.onAnswer(ok())
-  expect(made.next(0)?.method).toBe('finalizeLogSegment')
+test('when a JournalNode goes out of sync, its queued edits are dropped but the next segment is kept', async () => {
+  const world = await new QuorumWorld().open()
+  world.script = thirdIsSilent
+  await world.journal(1)
+  await world.journal(2)
+  await world.roll(2)
+  await world.answer(2, unreachable)
+  await world.settle(willing)
+  expect(world.methodsTo(2).slice(3)).toEqual(['journal', 'startLogSegment', 'journal'])
+  expect(world.written(2)).toEqual(['1-1', '3-3'])
+  expect(isThirdOutOfSync(world)).toBe(false)
 })
 
-test('the writer limits the size of a batch, however many edits are queued', () => {
-  const made = opened(10 * 1024 * 1024)
-  made.addEdits(edits(1, 600 * 1024))
-  made.addEdits(edits(2, 600 * 1024))
-  const first = made.next(0)?.request as { edits: Edits }
-  expect(first.edits.lastTxid).toBe(1)
+test('a JournalNode that goes out of sync while its startLogSegment call is pending stays out of sync for that segment', async () => {
+  const world = new QuorumWorld(willing, { queuedEditsBytesMax: 100 })
+  await world.recover()
+  world.script = thirdIsSilent
+  await world.start(1)
+  await world.journal(1)
+  await world.journal(2, 20)
+  await world.settle(willing)
+  expect(world.written(2)).toEqual([])
+  expect(isThirdOutOfSync(world)).toBe(true)
 })
 
-test('the writer sends an edit larger than the queue limit if the queue is empty', () => {
-  const made = opened(100)
-  made.addEdits(edits(1, 500))
-  expect(made.sync).toBe('open')
-  made.addEdits(edits(2, 1))
-  expect(made.sync).toBe('lost')
+test('the writer queues at most 100 calls for a silent JournalNode', async () => {
+  const world = await new QuorumWorld().begun()
+  world.script = thirdIsSilent
+  for (let count = 0; count < 110; count += 1) await world.purge(1)
+  await world.settle(willing)
+  expect(world.methodsTo(2).filter(method => method === 'purgeLogs')).toHaveLength(100)
 })
 
-test('when a JournalNode goes out of sync, its queued edits are dropped but the next startLogSegment is kept', () => {
-  const made = opened()
-  const finalize = new QuorumCall('finalize', [0], 1)
-  made.addEdits(edits(1))
-  made.addEdits(edits(2))
-  made.next(0)
-  made.addCall(work('finalizeLogSegment', finalize))
-  made.addCall(work('startLogSegment'))
-  made.addEdits({ ...edits(3), segmentTxid: 3 })
-  made.onAnswer(unreachable)
-  expect(finalize.verdict).toBe('lost')
-  expect(made.sync).toBe('starting')
-  expect(made.next(0)?.method).toBe('startLogSegment')
-  made.onAnswer(ok())
-  expect(made.sync).toBe('open')
-  expect(made.next(0)?.request).toMatchObject({ edits: { firstTxid: 3 } })
-  made.onAnswer(ok())
-  expect(made.queuedBytes).toBe(0)
-})
-
-test('a JournalNode that goes out of sync while its startLogSegment call is pending stays out of sync for that segment', () => {
-  const made = channel(100)
-  made.addCall(work('startLogSegment'))
-  made.next(0)
-  made.addEdits(edits(1, 90))
-  made.addEdits(edits(2, 90))
-  expect(made.sync).toBe('lost')
-  made.onAnswer(ok())
-  expect(made.sync).toBe('lost')
-})
-
-test('the writer drops the queue of a silent JournalNode when more than 100 calls are queued for it', () => {
-  const made = opened()
-  made.addCall(work('purgeLogs'))
-  made.next(0)
-  const waiting = new QuorumCall('isFormatted', [0], 1)
-  made.addCall(work('isFormatted', waiting))
-  for (let count = 0; count < 100; count += 1) made.addCall(work('purgeLogs'))
-  expect(waiting.verdict).toBe('lost')
-  expect(made.sync).toBe('lost')
-})
-
-test('the timeout of a call to a JournalNode starts again after a pause of the writer process, and is reported only once', () => {
-  const made = opened()
-  made.addEdits(edits(1))
-  made.next(0)
-  expect(made.dueMs).toBe(100)
-  expect(made.takeOverdue(1_000)).toBe(false)
-  expect(made.dueMs).toBe(1_100)
-  expect(made.takeOverdue(1_101)).toBe(true)
-  expect(made.takeOverdue(1_101)).toBe(false)
-  expect(made.dueMs).toBe(Infinity)
+test('the timeout of a call to a JournalNode starts again after a pause of the writer process, and expires only once', async () => {
+  const world = await new QuorumWorld().open()
+  world.script = thirdIsSilent
+  await world.journal(1)
+  await world.pass(60_000)
+  await world.passSteadily(19_999)
+  expect(world.abandoned).toEqual([])
+  await world.passSteadily(60_000)
+  expect(world.abandoned).toEqual([2])
 })

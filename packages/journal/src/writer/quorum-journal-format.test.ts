@@ -3,33 +3,33 @@ import { errorOf, ok, part, QuorumWorld, refused, requestOf } from '../../test/q
 import { willing, withSegment } from '../../test/quorum-world.ts'
 
 describe('a call that needs every JournalNode', () => {
-  test('format fails if one JournalNode refuses, and succeeds if all of them accept', () => {
+  test('format fails if one JournalNode refuses, and succeeds if all of them accept', async () => {
     const world = new QuorumWorld((node, call) =>
       node === 2 ? refused('no') : willing(node, call),
     )
-    const error = errorOf(world.results.get(world.everyNode({ method: 'format', force: false })))
+    const error = errorOf(world.results.get(await world.format(false)))
     expect(error.message).toContain('c:8485: java.io.IOException: no')
     world.script = willing
-    expect(world.results.get(world.everyNode({ method: 'format', force: true }))).toBe('done')
+    expect(world.results.get(await world.format(true))).toBe('done')
     expect(requestOf(world.callsTo(0)[0])).toMatchObject({ force: false, jid: { identifier: 'j' } })
   })
 
-  test('isFormatted returns true if any one JournalNode is formatted', () => {
+  test('isFormatted returns true if any one JournalNode is formatted', async () => {
     const world = new QuorumWorld(node => ok({ isFormatted: node === 1 }))
-    expect(world.results.get(world.everyNode({ method: 'isFormatted' }))).toBe(true)
+    expect(world.results.get(await world.track(world.writer.hasSomeData()))).toBe(true)
   })
 
-  test('after a forced format, the writer can start a segment at txid 1 again', () => {
+  test('after a forced format, the writer can start a segment at txid 1 again', async () => {
     const world = new QuorumWorld(withSegment(5, [part(5, 9), part(5, 9), part(5, 9)]))
-    world.recover()
-    world.everyNode({ method: 'format', force: true })
-    expect(world.results.get(world.start(1))).toBe('done')
+    await world.recover()
+    await world.format(true)
+    expect(world.results.get(await world.start(1))).toBe('done')
   })
 })
 
-test('the writer refuses to format while a segment is open', () => {
-  const world = new QuorumWorld().open()
-  const ticket = world.everyNode({ method: 'format', force: true })
+test('the writer refuses to format while a segment is open', async () => {
+  const world = await new QuorumWorld().open()
+  const ticket = await world.format(true)
   expect(errorOf(world.results.get(ticket)).kind).toBe('misuse')
-  expect(world.results.get(world.journal(1))).toBe('done')
+  expect(world.results.get(await world.journal(1))).toBe('done')
 })

@@ -4,19 +4,11 @@ import { expect, test } from 'vitest'
 import type { JournalRequest, RequestInfo } from '@baton/hadoop'
 import type { NodeCall } from '../core/writer/writer-options.ts'
 import { ops, segmentOps } from '../../test/journal-world.ts'
-import {
-  deaf,
-  newer,
-  ok,
-  part,
-  QuorumWorld,
-  refused,
-  requestOf,
-} from '../../test/quorum-world.ts'
+import { deaf, newer, ok, part, QuorumWorld, refused, requestOf } from '../../test/quorum-world.ts'
 import { unreachable, willing, withSegment } from '../../test/quorum-world.ts'
 
 /*
- * Checks the writer's guarantees under random sequences of answers, failures, ticks and requests.
+ * Checks the writer's guarantees under random sequences of answers, failures, pauses and requests.
  */
 
 const OUTCOMES = [unreachable, refused('disk full'), newer(5)]
@@ -61,29 +53,33 @@ class Checker {
 
   constructor() {
     this.world = new QuorumWorld(deaf, { queuedEditsBytesMax: 200 })
-    this.tickets.push(this.world.recover())
   }
 
-  move(move: Move): void {
+  async recover(): Promise<void> {
+    this.tickets.push(await this.world.recover())
+  }
+
+  async move(move: Move): Promise<void> {
     const { world } = this
     switch (move.kind) {
       case 'answer':
         return this.#answer(move.node, move.failure)
       case 'journal': {
         const count = this.nextTxid === this.firstTxid ? 1 : move.count
-        const ticket = world.journal(this.nextTxid, count)
+        const ticket = await world.journal(this.nextTxid, count)
         this.tickets.push(ticket)
-        if (world.results.get(ticket) instanceof Error) return
+        if (world.results.get(ticket)?.kind === 'misuse') return
         this.nextTxid += count
         this.written.push({ ticket, lastTxid: this.nextTxid - 1 })
         return
       }
       case 'roll':
-        this.tickets.push(world.finalize(this.firstTxid, this.nextTxid - 1))
+        this.tickets.push(await world.finalize(this.firstTxid, this.nextTxid - 1))
         return
       case 'start': {
-        if (world.core.phase === 'ready') this.firstTxid = this.nextTxid
-        this.tickets.push(world.start(this.nextTxid))
+        const ticket = await world.start(this.nextTxid)
+        this.tickets.push(ticket)
+        if (!(world.results.get(ticket) instanceof Error)) this.firstTxid = this.nextTxid
         return
       }
       case 'purge':
@@ -95,12 +91,12 @@ class Checker {
     }
   }
 
-  #answer(node: number, failure: number | undefined): void {
+  async #answer(node: number, failure: number | undefined): Promise<void> {
     const call = this.world.underWay.get(node)
     if (call === undefined) return
     const outcome = failure === undefined ? answerTo(node, call) : (OUTCOMES[failure] ?? ok())
     if (outcome.kind === 'ok') this.#noteDone(node, call)
-    this.world.answer(node, outcome)
+    await this.world.answer(node, outcome)
   }
 
   #noteDone(node: number, { method, request }: NodeCall): void {
@@ -157,29 +153,34 @@ class Checker {
 const answerTo = (node: number, call: NodeCall) =>
   withSegment(1, [part(1, 4), part(1, 4), part(1, 3)])(node, call) ?? willing(node, call)
 
-test('acknowledged edits are always on a majority, in order and without gaps', () => {
+test('acknowledged edits are always on a majority, in order and without gaps', async () => {
   let acknowledged = 0
   let ended = 0
-  fc.assert(
-    fc.property(fc.array(move, { minLength: 60, maxLength: 200, size: 'max' }), moves => {
-      const checker = new Checker()
-      for (const move of moves) {
-        checker.move(move)
+  await fc.assert(
+    fc.asyncProperty(
+      fc.array(move, { minLength: 60, maxLength: 200, size: 'max' }),
+      async moves => {
+        const checker = new Checker()
+        await checker.recover()
+        for (const move of moves) {
+          await checker.move(move)
+          checker.check()
+        }
+        const { world } = checker
+        if (world.ended !== undefined) ended += 1
+        const calls = world.made.length
+        const isOver = world.ended !== undefined
+        await checker.move({ kind: 'close' })
+        for (const at of [0, 1, 2])
+          await checker.move({ kind: 'answer', node: at, failure: undefined })
         checker.check()
-      }
-      const { world } = checker
-      if (world.ended !== undefined) ended += 1
-      const calls = world.made.length
-      const isOver = world.ended !== undefined
-      checker.move({ kind: 'close' })
-      for (const at of [0, 1, 2]) checker.move({ kind: 'answer', node: at, failure: undefined })
-      checker.check()
-      if (isOver) expect(world.made).toHaveLength(calls)
-      for (const ticket of checker.tickets) expect(world.results.has(ticket)).toBe(true)
-      acknowledged += checker.written.filter(
-        ({ ticket }) => world.results.get(ticket) === 'done',
-      ).length
-    }),
+        if (isOver) expect(world.made).toHaveLength(calls)
+        for (const ticket of checker.tickets) expect(world.results.has(ticket)).toBe(true)
+        acknowledged += checker.written.filter(
+          ({ ticket }) => world.results.get(ticket) === 'done',
+        ).length
+      },
+    ),
   )
   expect(acknowledged).toBeGreaterThan(50)
   expect(ended).toBeGreaterThan(2)

@@ -106,12 +106,12 @@ describe('a writer of a journal on three JournalNodes', () => {
     cluster.nodes.get('jn3')?.process.pause()
     for (let txid = 2; txid <= 5; txid += 1) await writer.write(txid)
     await cluster.sim.runFor(30_000)
-    expect(writer.journal.words[2]?.word).toContain('it did not answer in time')
+    expect(writer.journal.progress[2]?.isOutOfSync).toBe(true)
     cluster.nodes.get('jn3')?.process.resume()
     await writer.run(journal => journal.finalizeLogSegment(1, 5))
     await writer.segment(6)
     await cluster.sim.runFor(10_000)
-    expect(writer.journal.words[2]?.word).toBe('written up to txid 6')
+    expect(writer.journal.progress[2]).toMatchObject({ isOutOfSync: false, ackedTxid: 6 })
   })
 
   test('a writer is refused by JournalNodes of another namespace', async () => {

@@ -11,21 +11,20 @@ import {
 import { willing, withSegment } from '../../test/quorum-world.ts'
 
 describe('an epoch', () => {
-  test('a new writer proposes an epoch one above the highest promised epoch that a majority reports', () => {
+  test('a new writer proposes an epoch one above the highest promised epoch that a majority reports', async () => {
     const promised = [4, 7, 5]
     const world = new QuorumWorld((node, call) =>
       call.method === 'getJournalState'
         ? ok({ lastPromisedEpoch: promised[node], httpPort: 1 })
         : willing(node, call),
     )
-    const ticket = world.recover()
-    expect(world.core.epoch).toBe(8)
-    expect(world.results.get(ticket)).toBe(8)
+    await world.recover()
+    expect(world.writer.epoch).toBe(8)
   })
 
-  test('a writer gets no epoch if only a minority answers, and it can try again', () => {
+  test('a writer gets no epoch if only a minority answers, and it can try again', async () => {
     const world = new QuorumWorld((node, call) => (node > 0 ? unreachable : willing(node, call)))
-    const error = errorOf(world.results.get(world.recover()))
+    const error = errorOf(world.results.get(await world.recover()))
     expect(error.kind).toBe('noQuorum')
     expect(error.message).toBe(
       [
@@ -36,36 +35,35 @@ describe('an epoch', () => {
       ].join('\n'),
     )
     world.script = willing
-    expect(world.results.get(world.recover())).toBe(1)
+    await world.recover()
+    expect(world.writer.epoch).toBe(1)
   })
 
-  test('recovery fails if the new epoch would exceed the largest safe integer', () => {
+  test('recovery fails if the new epoch would exceed the largest safe integer', async () => {
     const world = new QuorumWorld(() =>
       ok({ lastPromisedEpoch: Number.MAX_SAFE_INTEGER, httpPort: 1 }),
     )
-    expect(errorOf(world.results.get(world.recover())).kind).toBe('inconsistent')
+    expect(errorOf(world.results.get(await world.recover())).kind).toBe('inconsistent')
   })
 
-  test('recovery fails with a fencing error if another writer has obtained the same epoch in the meantime', () => {
+  test('recovery fails with a fencing error if another writer has obtained the same epoch in the meantime', async () => {
     const world = new QuorumWorld((node, call) =>
       call.method === 'newEpoch'
         ? refused('Proposed epoch 1 <= last promise 1')
         : willing(node, call),
     )
-    const error = errorOf(world.results.get(world.recover()))
+    const error = errorOf(world.results.get(await world.recover()))
     expect(error.kind).toBe('fenced')
     expect(error.message).toContain('a newer writer was promised epoch 1')
-    expect(world.core.phase).toBe('new')
+    expect([world.writer.epoch, world.ended]).toEqual([undefined, undefined])
   })
 
-  test('a writer that gets no epoch from a majority logs a warning every second until the call times out', () => {
+  test('a writer that gets no epoch from a majority fails when the call times out', async () => {
     const world = new QuorumWorld((node, call) => (node === 0 ? willing(node, call) : undefined))
-    const ticket = world.recover()
-    world.passSteadily(119_999)
+    const ticket = await world.recover()
+    await world.passSteadily(119_999)
     expect(world.results.has(ticket)).toBe(false)
-    expect(world.texts[0]).toContain('waited 36000 of 120000 ms for getJournalState; a:8485: done')
-    expect(world.texts).toHaveLength(84)
-    world.passSteadily(2)
+    await world.passSteadily(2)
     const error = errorOf(world.results.get(ticket))
     expect(error.kind).toBe('timeout')
     expect(error.message).toContain('b:8485: no answer yet')
@@ -73,7 +71,7 @@ describe('an epoch', () => {
 })
 
 describe('recovery', () => {
-  test('recovery runs prepare, accept and finalize on a majority before any write', () => {
+  test('recovery runs prepare, accept and finalize on a majority before any write', async () => {
     const parts = [part(5, 9), part(5, 7), part(5, 9)]
     const world = new QuorumWorld(withSegment(5, parts))
     const ready = world.script
@@ -81,13 +79,11 @@ describe('recovery', () => {
       const stuck = new QuorumWorld((node, call) =>
         call.method === stop && node !== 0 ? undefined : ready(node, call),
       )
-      stuck.recover()
-      expect(stuck.core.phase).toBe('recovering')
-      expect(errorOf(stuck.results.get(stuck.start(10))).kind).toBe('misuse')
+      expect(stuck.results.has(await stuck.recover())).toBe(false)
+      expect(errorOf(stuck.results.get(await stuck.start(10))).kind).toBe('misuse')
       expect(stuck.methodsTo(0).at(-1)).toBe(stop)
     }
-    world.recover()
-    expect(world.core.phase).toBe('ready')
+    expect(world.results.get(await world.recover())).toBe('done')
     expect(world.methodsTo(1)).toEqual([
       'getJournalState',
       'newEpoch',
@@ -102,70 +98,67 @@ describe('recovery', () => {
     expect(requestOf(world.callsTo(1)[4])).toMatchObject({ startTxId: 5, endTxId: 9 })
   })
 
-  test('recovery does nothing for a journal without segments', () => {
+  test('recovery does nothing for a journal without segments', async () => {
     const world = new QuorumWorld()
-    world.recover()
+    expect(world.results.get(await world.recover())).toBe('done')
     expect(world.methodsTo(0)).toEqual(['getJournalState', 'newEpoch'])
-    expect(world.core.phase).toBe('ready')
   })
 
-  test('recovery ignores a segment that never reached a majority', () => {
+  test('recovery ignores a segment that never reached a majority', async () => {
     const nothing = { lastWriterEpoch: 1 }
     const world = new QuorumWorld(withSegment(5, [nothing, nothing, nothing]))
-    world.recover()
-    expect(world.core.phase).toBe('ready')
+    expect(world.results.get(await world.recover())).toBe('done')
     expect(world.methodsTo(0).at(-1)).toBe('prepareRecovery')
   })
 
-  test('recovery changes nothing if a JournalNode knows of a committed txid beyond the end of the segment copy that was chosen', () => {
+  test('recovery changes nothing if a JournalNode knows of a committed txid beyond the end of the segment copy that was chosen', async () => {
     const world = new QuorumWorld(
       withSegment(5, [part(5, 9, { lastCommittedTxId: 10 }), part(5, 9), undefined]),
     )
-    const error = errorOf(world.results.get(world.recover()))
+    const error = errorOf(world.results.get(await world.recover()))
     expect(error.kind).toBe('inconsistent')
     expect(error.message).toContain('a:8485 knows that txid 10 was committed')
     expect(world.made.some(({ call }) => call.method === 'acceptRecovery')).toBe(false)
-    expect(world.core.phase).toBe('ended')
+    expect(world.ended).toBeDefined()
   })
 
-  test('recovery changes nothing if the JournalNodes answer for a different segment', () => {
+  test('recovery changes nothing if the JournalNodes answer for a different segment', async () => {
     const world = new QuorumWorld(withSegment(5, [part(6, 9), part(6, 9), part(6, 9)]))
-    const error = errorOf(world.results.get(world.recover()))
+    const error = errorOf(world.results.get(await world.recover()))
     expect(error.message).toContain('asked about segment 5, but the JournalNodes reported 6-9')
     expect(world.made.some(({ call }) => call.method === 'acceptRecovery')).toBe(false)
   })
 
-  test('recovery changes nothing if two finalized copies have different last txids', () => {
+  test('recovery changes nothing if two finalized copies have different last txids', async () => {
     const done = { isInProgress: false }
     const world = new QuorumWorld(withSegment(5, [part(5, 9, done), part(5, 8, done), undefined]))
-    const error = errorOf(world.results.get(world.recover()))
+    const error = errorOf(world.results.get(await world.recover()))
     expect(error.message).toContain('finalized with different ends: 8, 9')
-    expect(world.core.phase).toBe('ended')
+    expect(world.ended).toBeDefined()
   })
 
-  test('the writer stops if no majority accepts the recovery', () => {
+  test('the writer stops if no majority accepts the recovery', async () => {
     const base = withSegment(5, [part(5, 9), part(5, 8), part(5, 7)])
     const world = new QuorumWorld((node, call) =>
       call.method === 'acceptRecovery' && node > 0 ? refused('disk full') : base(node, call),
     )
-    const error = errorOf(world.results.get(world.recover()))
+    const error = errorOf(world.results.get(await world.recover()))
     expect(error.message).toContain('b:8485: java.io.IOException: disk full')
-    expect(errorOf(world.results.get(world.start(10))).kind).toBe('ended')
+    expect(errorOf(world.results.get(await world.start(10))).kind).toBe('ended')
     expect(world.made.some(({ call }) => call.method === 'finalizeLogSegment')).toBe(false)
   })
 
-  test('recovery offers another JournalNode as the download source if the first source fails', () => {
+  test('recovery offers another JournalNode as the download source if the first source fails', async () => {
     const base = withSegment(5, [part(5, 9), part(5, 9), part(5, 7)])
     const world = new QuorumWorld((node, call) => {
       if (call.method !== 'acceptRecovery') return base(node, call)
       const { fromURL } = call.request as { fromURL: string }
       return fromURL.startsWith('http://b:8481/') ? ok() : refused('cannot fetch')
     })
-    world.recover()
-    expect(world.core.phase).toBe('ready')
+    expect(world.results.get(await world.recover())).toBe('done')
   })
 
-  test('recovery asks the source JournalNode for its HTTP address if that is not known yet', () => {
+  test('recovery asks the source JournalNode for its HTTP address if that is not known yet', async () => {
     const base = withSegment(5, [part(5, 7), part(5, 7), part(5, 9)])
     let states = 0
     const world = new QuorumWorld((node, call) => {
@@ -180,7 +173,7 @@ describe('recovery', () => {
         ? unreachable
         : base(node, call)
     }
-    world.recover()
+    await world.recover()
     expect(world.methodsTo(2)).toContain('acceptRecovery')
     const accept = world.callsTo(2).find(({ method }) => method === 'acceptRecovery')
     expect(requestOf(accept)['fromURL']).toContain('http://c:8482/')

@@ -58,13 +58,7 @@ export class JournalScenarioWorld {
         if (operation !== undefined) this.#spring('after', operation)
       },
       onJournalEffects: (core, effects) => this.#onEffects(core, effects),
-      onWriterEffects: effects => {
-        for (const effect of effects) {
-          if (effect.kind !== 'call') continue
-          const node = this.world.names[effect.node] ?? ''
-          this.narrator.onCall(this.world.turnOf, node, effect.call)
-        }
-      },
+      onWriterCall: (node, call) => this.narrator.onCall(this.world.turnOf, node, call),
     },
   })
   #checker = new TellingChecker(

@@ -1,15 +1,16 @@
 /*
- * Patches the state machines of JournalNodes and writers, so that a test can observe each input and
- * its effects before the effects run. The product needs no test hooks for this.
+ * Patches the state machine of JournalNodes, so that a test can observe each input and its effects
+ * before the effects run. It also observes the calls of writers. The product needs no test hooks
+ * for this.
  */
 import { Journal } from '../../../../packages/journal/src/core/journal-node/journal.ts'
-import { QuorumJournalManager } from '../../../../packages/journal/src/core/writer/quorum-journal-manager.ts'
+import { JournalNodeLink } from '../../../../packages/journal/src/writer/journal-node-link.ts'
 
 let listener
 let isInstalled = false
 
 /**
- * Sets the listener for the steps of the journal's state machines, and replaces any earlier
+ * Sets the listener for the steps of JournalNodes and the calls of writers, and replaces any earlier
  * listener.
  */
 export function spyOnJournals(next) {
@@ -29,11 +30,11 @@ function install() {
     return effects
   }
 
-  const stepOfWriter = QuorumJournalManager.prototype.step
-  QuorumJournalManager.prototype.step = function (input, now) {
-    if (input.kind === 'answer') listener?.onWriterAnswer?.(input.outcome)
-    const effects = stepOfWriter.call(this, input, now)
-    listener?.onWriterEffects(effects)
-    return effects
+  const callOfLink = JournalNodeLink.prototype.call
+  JournalNodeLink.prototype.call = async function (call) {
+    listener?.onWriterCall(this.address.host, call)
+    const outcome = await callOfLink.call(this, call)
+    listener?.onWriterAnswer?.(outcome)
+    return outcome
   }
 }

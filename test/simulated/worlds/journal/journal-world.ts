@@ -125,7 +125,7 @@ export class JournalWorldSim {
         if (this.overwrites.count === 0 && /has overwritten/.test(message))
           this.sim.fail('a checker', `a JournalNode raises a false alarm: ${message}`)
       },
-      onWriterEffects: effects => spy?.onWriterEffects(effects),
+      onWriterCall: (node, call) => spy?.onWriterCall(node, call),
     })
   }
 

@@ -4,7 +4,7 @@
 export interface NodeFailure {
   /**
    * `remote`: the JournalNode refused the call. `unreachable`: connecting failed. `unknown`: the
-   * call was sent and may have run. `notAsked`: it was not sent, because the node is out of sync.
+   * call was sent and may have run. `notAsked`: it was not sent, as when the node's queue is full.
    */
   readonly reason: 'remote' | 'unreachable' | 'unknown' | 'notAsked'
   /** The Java exception class, if the JournalNode refused the call. */
@@ -20,7 +20,6 @@ export interface NodeFailure {
  * - `inconsistent`: they disagree or lack committed edits; an operator must investigate.
  * - `gap`: no JournalNode has the requested edits.
  * - `misuse`: calls were made in the wrong order; nothing was done.
- * - `full`: a queue is full; nothing was done.
  * - `ended`: the writer has already failed or was closed.
  */
 export type QuorumErrorKind =
@@ -30,7 +29,6 @@ export type QuorumErrorKind =
   | 'inconsistent'
   | 'gap'
   | 'misuse'
-  | 'full'
   | 'ended'
 
 /** A JournalNode and its status in a call: "done", an error message, or "no answer yet". */
