@@ -42,7 +42,7 @@ export class AsyncLoggerSet implements ChannelOwner {
   /** The error with which the writer has ended. */
   failure: QuorumError | undefined
   readonly #ending = new AbortController()
-  readonly signal = this.#ending.signal
+  readonly signal: AbortSignal = this.#ending.signal
   readonly #endListeners = new Set<(error: QuorumError) => void>()
   readonly whenEnded = new Promise<QuorumError>(resolve => this.#endListeners.add(resolve))
 
