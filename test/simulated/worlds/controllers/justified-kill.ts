@@ -242,7 +242,7 @@ export class JustifiedKillChecker {
    */
   #mayHaveWaitedUnseen(id, { controllerRanMs, cutOffMs }, wasRestarted) {
     const cluster = this.#cluster
-    if (controllerRanMs === undefined) return false
+    if (controllerRanMs === undefined || cutOffMs === undefined) return false
     const sessionMs = Number(cluster.conf(id).get('ha.zookeeper.session-timeout.ms'))
     if (!wasRestarted && cutOffMs > controllerRanMs + sessionMs) return false
     const lastKnownMs = controllerRanMs - (wasRestarted ? HEARTBEAT_MS : LEASE_MS / 4)
