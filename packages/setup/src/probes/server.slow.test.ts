@@ -1,3 +1,4 @@
+import { standingOfServers } from '@baton/diagnosis/spare'
 import { readZooCfg, startServer } from '@baton/server'
 import { Simulation } from '@baton/simulation'
 import { expect, test } from 'vitest'
@@ -40,6 +41,9 @@ async function viewOn(sim, host, change = runtime => runtime) {
   return JSON.parse(JSON.stringify(views[0]))
 }
 
+const listFaults = view => standingOfServers(view.nameservices[0]).map(({ fault }) => fault)
+const hasLeader = view => listServers(view).some(({ answer }) => answer.value?.mode === 'leader')
+
 test.each([
   ['nothing else', [], 2, true],
   ['no weight for another server', ['group.1=1:2:3', 'weight.3=0'], 2, false],
@@ -50,12 +54,12 @@ test.each([
   async (_, running, id, survives) => {
     const sim = startEnsemble(running)
     const view = await viewOn(sim, `h${id}`)
-    expect(listServers(view).flatMap(({ fault }) => fault ?? [])).toEqual([])
+    expect(listFaults(view)).toEqual([undefined, undefined, undefined])
     expect(reasonsNotToStop('server', view, false)).toMatchObject(
       survives ? [] : [{ kind: 'majority' }],
     )
     sim.host(`h${id}`).crash()
-    expect(listServers(await viewOn(sim, 'h1')).some(({ isLeader }) => isLeader)).toBe(survives)
+    expect(hasLeader(await viewOn(sim, 'h1'))).toBe(survives)
   },
 )
 
@@ -83,7 +87,7 @@ test('adopt does not rely on zoo.cfg if the servers accept no session in time', 
 test('adopt does not take a timeout for a need of TLS if the servers forbid srvr', async () => {
   // Baton's server always allows `srvr`, but refuses `conf` in the same words.
   const view = await viewOn(startEnsemble([]), 'h2', runtime => withoutSessions(runtime, 'conf'))
-  expect(listServers(view)[0].fault).toContain('whitelist')
+  expect(listFaults(view)[0]).toContain('whitelist')
   expect(assumptionsOf('server', view, false)).toEqual([])
   expect(reasonsNotToStop('server', view, false)).not.toEqual([])
 })
