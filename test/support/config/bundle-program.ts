@@ -15,6 +15,8 @@ export default async function setup(project: TestProject): Promise<void> {
 }
 
 async function bundleFor(paths: readonly string[]): Promise<void> {
+  // Two runs in one checkout must not replace the bundle at the same time.
+  if (process.env['BATON_TEST_KEEP_BUNDLE']) return
   const files = paths.map(path => relative(ROOT, path))
   if (!files.some(file => STARTS_PROGRAM.test(file) && !HAS_OWN_COPY.test(file))) return
   await execa(process.execPath, [join(ROOT, 'packages/cli/bundle.mjs')], { stdio: 'inherit' })
