@@ -56,7 +56,7 @@ const KEEPS_SYNC: readonly NodeMethod[] = ['startLogSegment', 'journal']
 const HEARTBEAT_INTERVAL_MS = 1_000
 /** The shortest time between two requests to roll the log for the same JournalNode. */
 const ROLL_WAIT_MS = 5_000
-/** That time grows up to the default time between two regular rolls (`dfs.ha.log-roll.period`). */
+/** The limit of the growing wait between such requests: the default of `dfs.ha.log-roll.period`. */
 const ROLL_WAIT_MS_MAX = 120_000
 /** The most calls without edits that may wait for one JournalNode. */
 const CALLS_MAX = 100
