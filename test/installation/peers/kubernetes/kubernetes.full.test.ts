@@ -735,6 +735,8 @@ describe('an installation with racks that grows and shrinks', { timeout: LIMIT_M
     await hdfs.kubectl('wait', '--for=delete', 'pod/datanode-3', '--timeout=5m')
     expect(await asClient('hdfs dfs -cat /only-replica')).toBe('datanode-3\n')
     expect(await asClient('hdfs dfs -cat /open-file | tail -n 1')).toBe('100000\n')
+    // When the DataNode returns, the NameNode may keep its replica and delete the copy.
+    await asClient('hdfs dfs -rm /only-replica')
     await expectNothingLost()
     // Otherwise the next DataNode with that address would be decommissioned.
     await expect.poll(() => readReport('-dead'), SLOWLY).toContain('Decommission Status : Normal')
