@@ -2,4 +2,4 @@ apiVersion: v2
 name: baton-client-agent
 description: Lets the pods of each node leave a lost HDFS NameNode at once
 type: application
-version: 0.13.0
+version: 0.14.0

@@ -9,7 +9,7 @@ import { ROOT } from '../../support/paths.ts'
 export const OLDER_COMMIT = '6516a387'
 
 /** The commit of the previous release. Raise it after each release. */
-export const PREVIOUS_RELEASE = 'b420120e'
+export const PREVIOUS_RELEASE = '45619dd2'
 
 export const BUILD_PACKAGES = [
   process.execPath,
