@@ -12,6 +12,7 @@ const BETWEEN_COMMANDS = /(?<!&&| \||; do)\n(?! *done$)/m
 export const maintenance = (heading: string): Section => sectionOf('maintenance.md', heading)
 export const federation = (heading: string): Section => sectionOf('federation.md', heading)
 export const releases = (heading: string): Section => sectionOf('releases.md', heading)
+export const runbook = (heading: string): Section => sectionOf('runbook.md', heading)
 export const backup = (heading: string): Section => sectionOf('backup.md', heading)
 
 function sectionOf(page: string, heading: string): Section {
