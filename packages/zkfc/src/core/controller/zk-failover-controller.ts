@@ -223,8 +223,8 @@ export class ZkFailoverController implements Core<Input, Effect> {
   }
 
   /**
-   * Handles one input, in the four parts that the package's README draws. The rules of the third
-   * part run after every input, because any input can change what they depend on.
+   * Handles one input, in four parts. The rules of the third part run after every input, because
+   * any input can change what they depend on.
    */
   step(input: Input, now: number): readonly Effect[] {
     // 1. The input may have waited while the controller did not run. `wakeAt` shows such a gap only
