@@ -1,6 +1,6 @@
 import { IpcError, RemoteException } from '@baton/hadoop'
 import { NetworkError } from '@baton/runtime'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { askJournalEnds } from './journal-ends.ts'
 
 const address = { host: 'jn1', port: 8485 }
@@ -64,4 +64,30 @@ test.each([
   ],
 ])('whether a JournalNode that %s counts as absent', async (_, error, isAbsent) => {
   expect((await ask(error)).isAbsent === true).toBe(isAbsent)
+})
+
+test('a JournalNode that returns while a slow one completes the majority is asked again', async () => {
+  vi.useFakeTimers({ now: 0 })
+  onTestFinished(() => void vi.useRealTimers())
+  const clock = {
+    now: () => Date.now(),
+    after: (delayMs, act) => {
+      const timer = setTimeout(act, delayMs)
+      return () => clearTimeout(timer)
+    },
+  }
+  const journalNodes = [
+    { host: 'current', port: 1, opensMs: 0, callMs: 0, txid: 20 },
+    { host: 'slow', port: 1, opensMs: 0, callMs: 1500, txid: 15 },
+    { host: 'late', port: 1, opensMs: 1200, callMs: 0, txid: 15 },
+  ]
+  const askManifest = async (_ipc, { opensMs, callMs, txid }) => {
+    if (clock.now() < opensMs) throw failure('refused')
+    await new Promise(resolve => clock.after(callMs, resolve))
+    return ending(txid)
+  }
+  const query = { sinceTxid: 10, wantedTxid: 20, limitMs: 1000 }
+  const asked = askJournalEnds({ clock, journal: { journalNodes, askManifest } }, query)
+  await vi.advanceTimersByTimeAsync(10_000)
+  expect((await asked)[2].lastTxid).toBe(15)
 })

@@ -13,7 +13,7 @@ const CALL_MS_MIN = 5000
 const AGAIN_MS = 500
 /** An older refusal does not show that the JournalNode is still absent. */
 const FRESH_MS = 100
-/** The other JournalNodes get at least this long to answer after a majority has. */
+/** A silent JournalNode gets at least this long to answer after a majority has. */
 const TOGETHER_MS = 1000
 const UNANSWERED_CODES = ['refused', 'connectTimeout', 'timeout', 'closed', 'reset']
 
@@ -45,12 +45,14 @@ export async function askJournalEnds(
   let endMs = clock.now() + query.limitMs
   const endIfKnown = (isLate = clock.now() >= endMs): void => {
     const isCurrent = triedMs.every((ms, at) => !ends[at]?.isAbsent || ms >= clock.now() - FRESH_MS)
-    const isComplete = !isMajorityAbsent(ends) && (isLate || isCurrent)
+    // A first call runs to its own end, because only its error tells whose obstacle it has met.
+    const hasTriedAll = !triedMs.includes(-Infinity)
+    const isComplete = isMajorityAbsent(ends) ? isLate && hasTriedAll : isLate || isCurrent
     if (isComplete || isHeldByMajority(ends, query.wantedTxid)) done.abort()
   }
   let cancel = clock.after(query.limitMs, () => endIfKnown(true))
   const keepAsking = async (address: Address, at: number): Promise<void> => {
-    while (!done.signal.aborted && (triedMs.includes(-Infinity) || clock.now() < endMs)) {
+    while (!done.signal.aborted) {
       const end = await askEnd(s, address, query)
       const wasMajorityAbsent = isMajorityAbsent(ends)
       ends[at] = end
@@ -66,7 +68,6 @@ export async function askJournalEnds(
       await sleep(clock, AGAIN_MS, done.signal)
     }
   }
-  // Each call runs to its own end, because only its error tells whose obstacle it has met.
   await new Promise((resolve, reject) => {
     done.signal.addEventListener('abort', resolve)
     Promise.all(journal.journalNodes.map(keepAsking)).then(resolve, reject)

@@ -150,7 +150,7 @@ describe('the check of the mark', () => {
 
   test.each([
     ['refuse connections', REFUSED, 1000],
-    ['are silent', SILENT, 5500],
+    ['are silent', SILENT, 5000],
   ])('does not pass if most JournalNodes %s', async (_, absent, tookMs) => {
     const outcome = await check({ journalNodes: [50, absent, absent] })
     expect(outcome).toMatchObject({ kind: 'noMajority', tookMs })
