@@ -40,7 +40,8 @@
   </property>
   <!--
     With Hadoop 3.5 or later, add these two keys too, so that a busy cluster fails over quickly.
-    They are unsafe with older releases of Hadoop, for which "A busy cluster" in operation.md has other keys.
+    They are unsafe with older releases of Hadoop, for which "A busy cluster" in
+    deploy/manual/operation.md has other keys.
   <property>
     <name>dfs.ha.tail-edits.in-progress</name>
     <value>true</value>
@@ -61,7 +62,7 @@
   <!--
     sshfence kills the old active NameNode while its host answers. If the host is lost, the failover
     relies on the lease of its controller. Hadoop's controller has no lease, and needs a second method
-    that switches the host off: see fencing.md.
+    that switches the host off: see deploy/manual/fencing.md.
   -->
   <property>
     <name>dfs.ha.fencing.methods</name>
@@ -73,7 +74,7 @@
   </property>
   <!--
     With this key, the controllers test the login to the other host every few minutes. They run no
-    command there. "Rehearsals" in fencing.md describes a fuller test.
+    command there. "Rehearsals" in deploy/manual/fencing.md describes a fuller test.
   -->
   <property>
     <name>baton.fencing.ssh.rehearsal</name>

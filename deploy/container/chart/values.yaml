@@ -64,7 +64,7 @@ namenode:
   # Arguments of `hdfs namenode`.
   args: []
   # Keeps the standby seconds behind the active NameNode, instead of minutes. Use it only if
-  # clients write all the time: see "A busy cluster" in operation.md.
+  # clients write all the time: see "A busy cluster" in deploy/manual/operation.md.
   busy: false
 
 datanode:

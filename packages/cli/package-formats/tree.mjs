@@ -62,7 +62,7 @@ export async function makeTree(tree, { packed, processor, fetched }) {
   }
   link('bin/baton', '../lib/baton-ha/bin/baton')
   link('share/doc/baton-ha/NOTICE', '../../../lib/baton-ha/packages/NOTICE')
-  link('share/doc/baton-ha/manual', '../../../lib/baton-ha/deploy')
+  link('share/doc/baton-ha/deploy', '../../../lib/baton-ha/deploy')
 
   const shown = async (...args) =>
     (await execa(process.execPath, [join(program, 'packages/cli/bin.mjs'), ...args])).stdout
