@@ -22,41 +22,38 @@ export const LIMITS = [
     untilMs: () => Infinity,
   },
   {
-    situation: 'or while the old controller is down',
+    situation: "or while the old NameNode's controller is down",
     applies: old => old.wasFalselyFenced && old.hadNoController,
     untilMs: () => Infinity,
   },
   {
-    situation: 'the standby cannot reach that host, and the watchdog cannot act',
+    situation: 'Its controller is down or hangs, and [the watchdog cannot act]',
     applies: old => old.wasCutOff && !old.wasStopped && !old.wasWatchdogHeard,
     untilMs: untilFrozenMs,
   },
   {
-    situation: 'the standby reaches its host and every fencing method fails',
+    situation: 'Its controller is down or hangs, on a host that the standby reaches',
     applies: old => old.haveMethodsFailed && !old.wasStopped && !old.wasWatchdogHeard,
     untilMs: untilFrozenMs,
   },
   {
-    situation: 'you stop a controller whose log says that it cannot withdraw its lease',
+    situation: 'You have stopped a controller that could not withdraw its lease',
     applies: old =>
       (old.wasCutOff || old.haveMethodsFailed) && old.couldNotWithdraw && !old.wasWatchdogHeard,
     untilMs: untilFrozenMs,
   },
   {
-    situation:
-      'cannot resume its lease, because it lacks its state directory, a KDC or a name server',
+    situation: 'A restarted controller lacks its state directory, a KDC or a name server',
     applies: old => (old.wasCutOff || old.haveMethodsFailed) && old.cannotResumeLease,
     untilMs: old => old.inContactMs + 2 * SESSION_TIMEOUT_MS,
   },
   {
-    situation: 'you make a NameNode active by hand, and its host is cut off',
+    situation: 'You have made it active by hand, and it hangs or is cut off',
     applies: old => old.isUnrecorded && old.wasCutOff,
     untilMs: old => old.inContactMs + 2 * SESSION_TIMEOUT_MS,
   },
   {
-    situation:
-      'you change roles by hand in a pause while the coordination service is unreachable, and the ' +
-      'formerly active controller then loses its state directory',
+    situation: 'You have changed roles by hand while the coordination service was unreachable',
     applies: old => old.isUnrecorded && old.isForgotten,
     untilMs: () => Infinity,
   },

@@ -9,24 +9,22 @@ export const RISKS = {
   noMajorities:
     'While no majority of the JournalNodes and no majority of the coordination servers answers, the active NameNode stays frozen',
   lateOldCopy:
-    'It also misses an old copy that returns during the activation itself, or in the second before it',
+    'it misses a JournalNode that starts with old files while the NameNode becomes active, or a second earlier',
   loadedEdits: 'It does not hold back a standby that has already loaded the missing edits',
   starvedController:
     'The NameNode is frozen if its controller gets no processor time for about 4 s',
-  frozenForGood:
-    'If the controller loses its state directory meanwhile, you have to restart the NameNode',
-  unrecordedStepDown:
-    'A NameNode that is frozen just after it has stepped down is killed if no successor recorded that',
+  frozenForGood: 'needs a restart if that controller loses its state directory too',
+  unrecordedStepDown: 'A NameNode that is frozen just after it has stepped down is killed',
   rejectedActivation:
-    'A standby can be killed if its full call queue has rejected its activation, and no request to step down has reached it since',
-  unheardStepDown:
-    'A standby can be killed if its full call queue has rejected every query of its controller since an operator sent it to standby, and its successor has to fence it',
+    'A standby can be killed if its call queue has been full ever since an attempt to make it active',
+  unheardStepDown: 'or a manual step-down. Its controller then gets no answer',
   unseenCut: 'The controller cannot see when a waiting write began',
-  earlyWriteTimeout: 'A restarted controller measures that time by the wall clock',
-  failoverInPause: 'A pause stops no running failover',
-  shortPause: 'Clock steps and failing state directories can shorten it',
+  earlyWriteTimeout: 'whose write to the JournalNodes has waited for less than the limit',
+  failoverInPause: '`baton pause` stops no failover that has begun',
+  shortPause:
+    "can end early if a host's clock jumps, or a controller cannot use its state directory",
   unyieldingStandby:
-    'A standby in safe mode lets a ready one go first only if its controller has seen an active NameNode outside safe mode',
+    'So can a standby in safe mode, until its controller has seen an active NameNode outside safe mode',
   serversCutOff: 'if the remaining coordination servers do not reach each other',
   brokenMethod: 'A takeover can fail although `status` promised it: if a fencing method',
 }
