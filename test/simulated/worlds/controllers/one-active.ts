@@ -43,7 +43,7 @@ export const LIMITS = [
     untilMs: untilFrozenMs,
   },
   {
-    situation: 'A restarted controller lacks its state directory, a KDC or a name server',
+    situation: 'A restarted controller cannot resume its lease',
     applies: old => (old.wasCutOff || old.haveMethodsFailed) && old.cannotResumeLease,
     untilMs: old => old.inContactMs + 2 * SESSION_TIMEOUT_MS,
   },
