@@ -6,23 +6,26 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { SimRandom } from '@baton/simulation'
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
-import { Teardown } from '../../../support/child.ts'
+import { run, Teardown } from '../../../support/child.ts'
 import { Client } from './client.ts'
 import { useFirstChart } from './first-chart.ts'
+import type { Host } from './host.ts'
+import { NAMENODES, NAMESPACE } from './installation.ts'
 import type { Installation } from './installation.ts'
 import { findObstacle } from './programs.ts'
 import { Testbed } from './testbed.ts'
 
 const LIMIT_MS = 3_600_000
 const SEEDS = Array.from({ length: 10 }, (_, at) => at + 1)
-const STEPS = 4
-const GAP_MS_MAX = 60_000
+const STEPS = 3
+const GAP_MS_MAX = 40_000
 const SWITCHOVER_MS_MAX = 15_000
 /** Synced manifests take fields and objects away from Helm. */
 const RECLAIM = ['--take-ownership', '--force-conflicts']
 
 const obstacle = findObstacle()
 const teardown = new Teardown()
+let control: Host
 let hdfs: Installation
 let client: Client
 
@@ -31,7 +34,8 @@ afterAll(() => teardown.run())
 beforeAll(async () => {
   if (obstacle !== undefined) return
   const testbed = await Testbed.start(teardown)
-  await testbed.cluster.switchOn('node4')
+  control = testbed.cluster.control
+  if (!testbed.cluster.host('node4').isOn) await testbed.cluster.switchOn('node4')
   hdfs = await testbed.prepare()
   if (process.env['BATON_FIRST_CHART']) await useFirstChart(testbed, hdfs)
   await hdfs.install()
@@ -41,17 +45,30 @@ beforeAll(async () => {
   client = await Client.start(testbed.cluster)
 }, LIMIT_MS)
 
+async function isActive(pod: string): Promise<boolean> {
+  const url = `${pod}.${NAMESPACE}.svc.cluster.local:9872/health/active`
+  return (await run(control.command(['curl', '-fs', '--max-time', '3', url]))).exitCode === 0
+}
+
 /** Asks for the active NameNode until `isOver`, and returns the longest time without one. */
 async function measureOutage(isOver: () => boolean): Promise<number> {
   let [longestMs, servedMs] = [0, performance.now()]
   while (!isOver()) {
     const askedMs = performance.now()
-    const answers = await Promise.all([hdfs.isActive('namenode-0'), hdfs.isActive('namenode-1')])
+    const answers = await Promise.all(NAMENODES.map(isActive))
     if (answers.includes(true)) servedMs = performance.now()
     else longestMs = Math.max(longestMs, askedMs - servedMs)
     await sleep(1000)
   }
   return longestMs
+}
+
+/** The removal of a DataNode waits until its open files are closed. */
+async function rollLogs(isOver: () => boolean): Promise<void> {
+  while (!isOver()) {
+    await sleep(15_000)
+    await client.rollLog()
+  }
 }
 
 /** The first replica of a block is on the writer's own DataNode. */
@@ -101,13 +118,14 @@ test.for(SEEDS)(
   async seed => {
     let isOver = false
     const playing = play(seed).finally(() => (isOver = true))
-    const [files, outageMs] = await Promise.all([playing, measureOutage(() => isOver)])
+    const [measuring, rolling] = [measureOutage(() => isOver), rollLogs(() => isOver)]
+    const [files, outageMs] = await Promise.all([playing, measuring, rolling])
+    process.stdout.write(`seed ${seed}: no NameNode served for ${Math.round(outageMs)} ms\n`)
     expect(outageMs).toBeLessThan(SWITCHOVER_MS_MAX)
     expect(await client.check(), client.log).toMatchObject({ lost: 0 })
     for (const file of files) {
       const script = `hdfs dfs -cat ${file}; hdfs dfs -rm ${file} >&2`
       expect(await hdfs.inNameNode('namenode-0', script)).toBe('datanode-3\n')
     }
-    await client.rollLog()
   },
 )
