@@ -49,10 +49,10 @@ test('a DataNode stops when the rollout of the NameNodes is over, or stuck', asy
     currentRevision: 'a',
   }
   const rolling = { ...done, updateRevision: 'b' }
-  async function countRounds(statuses: readonly object[], creationTimestamp: string) {
+  async function countRounds(statuses: readonly object[], metadata: object) {
     let rounds = 0
     const { scripts, env } = await start(({ path }) => {
-      if (path === 'pods/namenode-0') return (rounds++, { metadata: { creationTimestamp } })
+      if (path === 'pods/namenode-0') return (rounds++, { metadata })
       const status = path === 'statefulsets/datanode' ? rolling : (statuses[rounds] ?? done)
       return { metadata: { generation: 2 }, status }
     })
@@ -69,6 +69,14 @@ test('a DataNode stops when the rollout of the NameNodes is over, or stuck', asy
     rolling,
     { ...done, updatedReplicas: undefined },
   ]
-  expect(await countRounds(steps, new Date().toISOString())).toBe(3)
-  expect(await countRounds(steps, '2020-01-01T00:00:00Z')).toBe(1)
+  const [now, old] = [new Date().toISOString(), { creationTimestamp: '2020-01-01T00:00:00Z' }]
+  const deletedAgo = (seconds: number) => ({
+    ...old,
+    deletionTimestamp: now,
+    deletionGracePeriodSeconds: seconds,
+  })
+  expect(await countRounds(steps, { creationTimestamp: now })).toBe(3)
+  expect(await countRounds(steps, deletedAgo(60))).toBe(3)
+  expect(await countRounds(steps, old)).toBe(1)
+  expect(await countRounds(steps, deletedAgo(3600))).toBe(1)
 })

@@ -22,6 +22,7 @@ interface PodFacts {
 
 /** What the API server shows in one round of the script. A number is an HTTP status. */
 interface Round {
+  readonly namespace?: object
   readonly set?: object | number
   readonly own?: PodFacts
   readonly peer?: PodFacts | number
@@ -58,6 +59,7 @@ async function stopPod(given: readonly Round[], ...args: string[]) {
   }
   const api = await startApi(({ method, path }) => {
     if (method === 'DELETE') deleted.push(path)
+    if (path === '') return { metadata: nextRound(path).namespace ?? {} }
     if (path === 'statefulsets/namenode') return nextRound(path).set ?? setWith(2)
     if (path === 'pods/namenode-1')
       return pod('namenode-1', { deleted: 10, ...nextRound(path).own })
@@ -79,6 +81,7 @@ test.for([
   ['the other pod is starting', [DOWN, DOWN]],
   ['the other pod does not exist yet', [{ peer: 404 }]],
   ['the other pod was deleted earlier', [{ peer: { deleted: 9 } }]],
+  ['the pod with a lower number was deleted in the same second', [{ peer: { deleted: 10 } }]],
   ['a rollback returns to its own revision', [DOWN, { ...DOWN, set: setWith(2, 'old') }]],
   ['the StatefulSet has not reported its change', [{ ...DOWN, set: setWith(2, 'old', 2) }]],
   ['it is removed, and the other pod is down', [{ ...DOWN, set: setWith(1, 'old') }]],
@@ -91,15 +94,12 @@ test.for([
 test.for([
   ['the other pod is ready', [{}]],
   ['the other pod was deleted later', [{ peer: { deleted: 11 } }]],
-  [
-    'the other pod was deleted in the same second, and has a lower number',
-    [{ peer: { deleted: 10 } }],
-  ],
   ['it is not ready itself', [{ ...DOWN, own: { status: CRASHING } }]],
   ['a person has deleted it', [{ ...DOWN, own: { revision: 'new' } }]],
   ['only its liveness probe has failed', [{ ...DOWN, own: { deleted: undefined } }]],
   ['its role is stopped during the wait', [DOWN, { ...DOWN, set: setWith(0) }]],
   ['the StatefulSet is deleted during the wait', [DOWN, { ...DOWN, set: 404 }]],
+  ['its namespace is deleted', [DOWN, { ...DOWN, namespace: { deletionTimestamp: 'now' } }]],
   ['its account is deleted during the wait', [DOWN, { set: 401 }]],
   ['the API server has never answered', Array(3).fill({ set: 500 })],
 ] as const)('a deleted pod stops if %s', async ([, rounds]) => {
@@ -111,11 +111,12 @@ test.for([CRASHING, UNSCHEDULABLE])('the pod with %j gets the new values first',
   expect(await stopPod(rounds)).toEqual({ hasWaited: true, deleted: ['pods/namenode-0'] })
 })
 
-test('an active NameNode waits although its pod is not ready', async () => {
+test('an active NameNode whose pod is not ready waits, but not for a pod that waits for it', async () => {
   const controller = createServer((_, response) => response.end())
   await once(controller.listen(0, '127.0.0.1'), 'listening')
   onTestFinished(() => void controller.close())
   const url = `http://127.0.0.1:${(controller.address() as AddressInfo).port}/health/active`
-  const { hasWaited } = await stopPod([{ ...DOWN, own: { status: {} } }], url)
-  expect(hasWaited).toBe(true)
+  const own = { status: {} }
+  expect((await stopPod([{ ...DOWN, own }], url)).hasWaited).toBe(true)
+  expect((await stopPod([{ peer: { deleted: 9 }, own }], url)).hasWaited).toBe(false)
 })

@@ -151,6 +151,13 @@ test.for([
   expect(await change(...steps)).toEqual([])
 })
 
+test('a NameNode stays listed until its pod is gone', async () => {
+  await change({ namenode: { replicas: 3 } }, { namenode: { listed: 3 } })
+  for (const at of [0, 1, 2])
+    store('pods', { metadata: { name: `namenode-${at}`, labels: { app: 'namenode' } } })
+  await expect(change({})).rejects.toThrow('must know a NameNode until it has stopped')
+})
+
 test('a disk is added once the StatefulSet is deleted', async () => {
   await change({})
   remove(/^statefulsets\/datanode/)
@@ -223,6 +230,8 @@ describe('a restore', () => {
   })
 
   test('that has failed stops the change, and is repeated by the next', async () => {
+    await change(restoring, stopped)
+    remove(/data-namenode-/)
     jobStatus = { conditions: [{ type: 'Failed' }] }
     await expect(change(restoring)).rejects.toThrow('kubectl logs job/baton-restore')
     jobStatus = { succeeded: 1 }

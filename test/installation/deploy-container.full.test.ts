@@ -351,6 +351,8 @@ test.for([
   [{ datanode: { resources: { requests: { memory: '' } } } }, '/datanode/resources/requests'],
   [{ server: { resources: { limits: null } } }, "missing property 'limits'"],
   [{ journalnode: { resources: { limits: { memory: null } } } }, "missing property 'memory'"],
+  [{ client: { namespaces: [''] } }, '/client/namespaces/0'],
+  [{ networkPolicy: { from: [{}] } }, '/networkPolicy/from/0'],
   [{ datanode: { nodeSelector: null } }, '/datanode/nodeSelector'],
   [{ common: { hdfsSite: { 'dfs.replication': null } } }, 'dfs.replication'],
   [{ stop: ['journalnode'] }, 'Add namenode to stop'],

@@ -1,12 +1,32 @@
-{{- /* The rules for await-peers.mjs, in the pods of a role. */}}
-{{- define "baton.peerRules" -}}
-- { apiGroups: [apps], resources: [statefulsets], resourceNames: [{{ include "baton.name" . }}], verbs: [get] }
-- { apiGroups: [''], resources: [pods], resourceNames: {{ include "baton.pods" . | splitList " " | toJson }}, verbs: [get, delete] }
+{{- /*
+Binds a Role to the account of a role's pods. The caller adds the rules. The further arguments are the
+Role's name, and the annotations.
+*/}}
+{{- define "baton.role" -}}
+{{- $name := index . 2 -}}
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: {{ $name }}
+  labels: {{ include "baton.labels" . }}
+  annotations: {{ last . | toJson }}
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $name }} }
+subjects:
+  - { kind: ServiceAccount, name: {{ include "baton.name" . }} }
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: {{ $name }}
+  labels: {{ include "baton.labels" . }}
+  annotations: {{ last . | toJson }}
 {{- end }}
 
 {{- $nameNode := include "baton.name" (list . "namenode") }}
 {{- $dataNode := include "baton.name" (list . "datanode") }}
 {{- $nameNodePods := include "baton.pods" (list . "namenode") | splitList " " | toJson }}
+{{- /* A pod must still wait for the others after a rollback to a revision without these objects. */}}
+{{- $keep := dict "helm.sh/resource-policy" "keep" }}
 {{- range $role := list "server" "journalnode" "namenode" "datanode" }}
 {{- $name := include "baton.name" (list $ $role) }}
 ---
@@ -15,45 +35,30 @@ kind: ServiceAccount
 metadata:
   name: {{ $name }}
   labels: {{ include "baton.labels" (list $ $role) }}
+  {{- if has $role (list "server" "journalnode") }}
+  annotations: {{ toJson $keep }}
+  {{- end }}
+{{- if ne $role "datanode" }}
 ---
-apiVersion: rbac.authorization.k8s.io/v1
-kind: RoleBinding
-metadata:
-  name: {{ $name }}
-  labels: {{ include "baton.labels" (list $ $role) }}
-roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $name }} }
-subjects:
-  - { kind: ServiceAccount, name: {{ $name }} }
-{{- end }}
-{{- range list "journalnode" "server" }}
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: Role
-metadata:
-  name: {{ include "baton.name" (list $ .) }}
-  labels: {{ include "baton.labels" (list $ .) }}
+{{ include "baton.role" (list $ $role (print $name "-peers") $keep) }}
+# For await-peers.mjs.
 rules:
-  {{- include "baton.peerRules" (list $ .) | nindent 2 }}
+  - { apiGroups: [''], resources: [namespaces], verbs: [get] }
+  - { apiGroups: [apps], resources: [statefulsets], resourceNames: [{{ $name }}], verbs: [get] }
+  - { apiGroups: [''], resources: [pods], resourceNames: {{ include "baton.pods" (list $ $role) | splitList " " | toJson }}, verbs: [get, delete] }
+{{- end }}
 {{- end }}
 ---
-apiVersion: rbac.authorization.k8s.io/v1
-kind: Role
-metadata:
-  name: {{ $dataNode }}
-  labels: {{ include "baton.labels" (list $ "datanode") }}
+{{ include "baton.role" (list . "datanode" $dataNode dict) }}
 rules:
   # For await-namenodes.sh.
   - { apiGroups: [apps], resources: [statefulsets], resourceNames: [{{ $nameNode }}, {{ $dataNode }}], verbs: [get] }
   - { apiGroups: [''], resources: [pods], resourceNames: {{ $nameNodePods }}, verbs: [get] }
 ---
-apiVersion: rbac.authorization.k8s.io/v1
-kind: Role
-metadata:
-  name: {{ $nameNode }}
-  labels: {{ include "baton.labels" (list $ "namenode") }}
+{{ include "baton.role" (list . "namenode" $nameNode dict) }}
 rules:
-  # target-node.sh reads the pods too.
-  {{- include "baton.peerRules" (list . "namenode") | nindent 2 }}
+  # For target-node.sh.
+  - { apiGroups: [''], resources: [pods], resourceNames: {{ $nameNodePods }}, verbs: [get] }
   {{- if .Values.activeService.enabled }}
   # For claim-service.sh.
   - { apiGroups: [''], resources: [services], resourceNames: [{{ $nameNode }}-active], verbs: [patch] }

@@ -150,7 +150,14 @@ rules:
     resources: [configmaps]
     resourceNames: [{{ .Values.namePrefix }}leaving-datanodes, {{ .Values.namePrefix }}baton-restored]
     verbs: [update, delete]
-  - { apiGroups: [batch], resources: [jobs], verbs: [get, create, delete] }
+  - { apiGroups: [batch], resources: [jobs], verbs: [create] }
+  - apiGroups: [batch]
+    resources: [jobs]
+    resourceNames:
+      {{- range list "decommission" "refresh" "restore" }}
+      - {{ $.Values.namePrefix }}baton-{{ . }}
+      {{- end }}
+    verbs: [get, delete]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

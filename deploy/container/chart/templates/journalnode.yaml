@@ -23,6 +23,8 @@
           # or a drain that did not wait for that would end the NameNode.
           readinessProbe:
             httpGet: { path: /health/ready, port: http, scheme: {{ $scheme }} }
+            # Until a network plugin knows the new pod, it may refuse it, as a stopped NameNode would.
+            initialDelaySeconds: 15
             periodSeconds: 5
             timeoutSeconds: 4
           livenessProbe:

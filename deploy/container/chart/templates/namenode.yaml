@@ -72,6 +72,14 @@ The controller keeps the addresses of the JournalNodes and the other NameNodes i
           command: [sh, /etc/hadoop/conf/format.sh]
           {{- include "baton.container" (append $role (dict "program" "hadoop" "env" (dict "RESTORE" .Values.backup.restore))) | nindent 10 }}
             - { name: data, mountPath: /var/lib/hadoop }
+        {{- if .Values.activeService.enabled }}
+        # A sidecar too, because a deleted pod's NameNode can still become active while it waits.
+        - name: service
+          restartPolicy: Always
+          command: [/etc/hadoop/conf/claim-service.sh, {{ $name }}-active]
+          {{- include "baton.container" (append $role (dict "program" "baton" "resources" .Values.activeService.resources)) | nindent 10 }}
+            {{- include "baton.accountMount" . | nindent 12 }}
+        {{- end }}
       containers:
         - name: namenode
           command: [hdfs, namenode]
@@ -99,12 +107,6 @@ The controller keeps the addresses of the JournalNodes and the other NameNodes i
           # controller kills a NameNode that hangs, and Kubernetes restarts it.
           readinessProbe:
             tcpSocket: { port: rpc }
-        {{- if .Values.activeService.enabled }}
-        - name: service
-          command: [/etc/hadoop/conf/claim-service.sh, {{ $name }}-active]
-          {{- include "baton.container" (append $role (dict "program" "baton" "resources" .Values.activeService.resources)) | nindent 10 }}
-            {{- include "baton.accountMount" . | nindent 12 }}
-        {{- end }}
       {{- include "baton.volumes" $role | nindent 6 }}
         {{- include "baton.accountVolume" . | nindent 8 }}
         - name: namenode-hosts

@@ -26,15 +26,18 @@ is_replacing_namenodes() { [[ $(read_set "$namenodes" "$IS_REPLACING") == True ]
 
 is_in_own_rollout() { [[ $(read_set "$datanodes" "$IS_ROLLING") == True ]]; }
 
+# The time at which a pod was created or deleted. Its deletionTimestamp is the end of its grace period.
+CHANGED='"%s %d seconds ago" % (it["metadata"].get("deletionTimestamp", it["metadata"]["creationTimestamp"]),
+  it["metadata"].get("deletionGracePeriodSeconds", 0))'
+
 # The times of the pods count, so that the DataNodes do not each wait for a rollout that is stuck.
 is_making_progress() {
   local count number newest
   count=$(read_set "$namenodes" 'it["status"]["replicas"]') || return
   newest=$(for ((number = 0; number < count; number++)); do
-    call_api "/api/v1/namespaces/$POD_NAMESPACE/pods/$namenodes-$number" --retry 5 |
-      json 'it["metadata"].get("deletionTimestamp", it["metadata"]["creationTimestamp"])'
-  done | sort | tail -n 1)
-  [[ $newest > $(date -u --date "$stuck_seconds seconds ago" +%FT%TZ) ]]
+    call_api "/api/v1/namespaces/$POD_NAMESPACE/pods/$namenodes-$number" --retry 5 | json "$CHANGED"
+  done | date --file - +%s | sort -n | tail -n 1)
+  ((newest + stuck_seconds > $(date +%s)))
 }
 
 # The first sleep lets Helm or kubectl change the NameNodes too.

@@ -13,7 +13,7 @@ export class Forbidden extends Error {}
 
 /**
  * Returns the answer to a request for a path such as `pods/NAME`, or undefined if that object does
- * not exist.
+ * not exist. The empty path is the namespace itself.
  */
 export async function callApi(method, path, body) {
   const { KUBERNETES_SERVICE_HOST, KUBERNETES_SERVICE_PORT, POD_NAMESPACE } = process.env

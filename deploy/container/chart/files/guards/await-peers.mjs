@@ -32,10 +32,15 @@ function isBroken(pod) {
   return conditionOf(pod, 'PodScheduled') === 'False' || containers.some(hasFailed)
 }
 
-/** Of two pods that are being deleted, the earlier one stops, and the later one waits for it. */
+/**
+ * Of two pods that are being deleted, the earlier one stops, and the later one waits for it. Within one
+ * second, the higher number counts as later, because a second rollout begins at the top again.
+ */
 function outlasts(peer, own) {
+  // The other pod waits for as long as this one is not ready.
+  if (!isReady(own)) return true
   if (deletedMs(peer) !== deletedMs(own)) return deletedMs(peer) > deletedMs(own)
-  return peer.metadata.name < own.metadata.name
+  return peer.metadata.name > own.metadata.name
 }
 
 /** An active NameNode serves even if its pod is not ready, as without the coordination service. */
@@ -49,10 +54,13 @@ async function serves(own) {
 
 /** Returns undefined if the role is being stopped or uninstalled, or this pod is not being deleted. */
 async function readRole() {
-  const [set, own] = await Promise.all([
+  const [namespace, set, own] = await Promise.all([
+    callApi('GET', ''),
     callApi('GET', `statefulsets/${SET}`),
     callApi('GET', `pods/${POD}`),
   ])
+  // Kubernetes deletes the pods of a namespace before its StatefulSets.
+  if (namespace.metadata.deletionTimestamp) return undefined
   if (!set?.spec.replicas || set.metadata.deletionTimestamp) return undefined
   if (!own?.metadata.deletionTimestamp) return undefined
   const first = set.spec.ordinals?.start ?? 0

@@ -90,8 +90,9 @@ async function excludeDataNodes({ dataNodes: before, roles }) {
 }
 
 async function restore(running) {
-  if (wanted.restore === '') await callApi('DELETE', `configmaps/${prefix}baton-restored`)
-  if (!isRestoreDue(wanted, running)) return
+  const isDue = isRestoreDue(wanted, running)
+  if (isDue || wanted.restore === '') await callApi('DELETE', `configmaps/${prefix}baton-restored`)
+  if (!isDue) return
   const claim = await callApi('GET', `persistentvolumeclaims/${wanted.restoreClaim.metadata.name}`)
   if (claim === undefined) await callApi('POST', 'persistentvolumeclaims', wanted.restoreClaim)
   await awaitJob(await startJob('baton-restore', { backoffLimit: 0, template: wanted.restorePod }))

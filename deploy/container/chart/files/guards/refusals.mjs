@@ -42,7 +42,7 @@ function* checkSite(wanted, { site, roles }) {
   }
   const servers = site['ha.zookeeper.quorum'].split(',').length
   if (servers > wanted.roles.server.replicas) {
-    yield `The ensemble cannot shrink, because it would lose its majority during the rollout. Set server.replicas=${servers}.`
+    yield `The ensemble cannot shrink, because it would lose its majority during the rollout. Set server.replicas=${servers}. Only if the new servers have never started, go back with --no-hooks.`
   }
   if (Object.values(roles).every(({ isStopped }) => isStopped)) return
   for (const [key, usual] of Object.entries(SECURITY_KEYS)) {
@@ -55,7 +55,7 @@ function* checkSite(wanted, { site, roles }) {
 
 /** All pods and clients must know a NameNode for as long as it can become active. */
 function* checkNameNodes(wanted, { site, roles }) {
-  const count = roles.namenode.replicas ?? roles.namenode.pods.length
+  const count = Math.max(roles.namenode.replicas ?? 0, roles.namenode.pods.length)
   if (site === undefined || count === 0) return
   const { replicas } = wanted.roles.namenode
   const known = site[`dfs.ha.namenodes.${site['dfs.nameservices']}`].split(',').length
