@@ -127,6 +127,18 @@ export class Installation {
     this.#values = values
   }
 
+  /** Uninstalls the release, and waits until its pods are gone. The volumes stay. */
+  async uninstall(): Promise<void> {
+    await this.#helm(['uninstall', RELEASE])
+    await this.untilGone('server', 'journalnode', 'namenode', 'datanode')
+  }
+
+  /** A pod that waited for the others of its role would need much longer. */
+  async untilGone(...roles: string[]): Promise<void> {
+    const selector = `--selector=app.kubernetes.io/component in (${roles.join()})`
+    await this.kubectl('wait', '--for=delete', 'pod', selector, '--timeout=3m')
+  }
+
   /** Runs `helm test`, and returns the output of its pods. */
   test(): Promise<string> {
     return this.#helm(['test', RELEASE, '--logs', '--timeout=10m'])

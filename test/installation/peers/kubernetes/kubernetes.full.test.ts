@@ -196,7 +196,7 @@ describe('an installation of release 0.13.0 with Kerberos', { timeout: LIMIT_MS 
     second.set({ ...SMALL, nameservice: 'lake' })
     await second.install()
     expect(await second.test()).toContain('HDFS has stored a file')
-    await cluster.kubectl(['delete', 'namespace', second.namespace])
+    await testbed.deleteNamespace(second.namespace)
     await expectNothingLost()
   })
 })
@@ -223,6 +223,16 @@ describe('a new installation with Kerberos and TLS', { timeout: LIMIT_MS }, () =
 
   test('passes helm test', async () => {
     expect(await hdfs.test()).toContain('HDFS has stored a file')
+  })
+
+  test('the pods have the chosen user, and a file goes to the disks of its storage type', async () => {
+    const script = `hdfs dfs -mkdir /fast; hdfs org.apache.hadoop.hdfs.tools.StoragePolicyAdmin -setStoragePolicy -path /fast -policy ALL_SSD >&2
+      hdfs dfs -put /etc/hostname /fast`
+    await hdfs.inNameNode('namenode-0', script)
+    const look = `id -u; find /var/lib/disks/fast -name 'blk_*' ! -name '*.meta' -exec cat {} +`
+    expect(await hdfs.kubectl('exec', 'datanode-0', '--', 'sh', '-ec', look)).toBe(
+      '1000670000\nnamenode-0\n',
+    )
   })
 
   test('only a client with a ticket reads a file, the image or the edit log', async () => {
@@ -677,6 +687,25 @@ describe('a new installation without Kerberos', { timeout: LIMIT_MS }, () => {
     await hdfs.settle()
     await client.rollLog()
     await expectNothingLost()
+  })
+
+  test('a stop and an uninstallation end promptly beside broken pods, and the old volumes are checked', async () => {
+    const place = (nodeSelector: object | undefined) => ({
+      namenode: { nodeSelector },
+      journalnode: { nodeSelector },
+    })
+    await hdfs.upgrade(place({ 'kubernetes.io/os': 'none' }))
+    const isPending = async () => (await hdfs.fieldOfPods('namenode', 'status.phase')).includes('Pending')
+    await until("a NameNode's pod is pending", isPending, PATIENCE)
+    await hdfs.upgrade({ stop: ['datanode', 'namenode'] })
+    await hdfs.untilGone('datanode', 'namenode')
+    await hdfs.uninstall()
+
+    hdfs.set({ stop: [], ...place(undefined) })
+    await expect(hdfs.upgrade({ nameservice: 'other' })).rejects.toThrow('Set nameservice=mycluster')
+    await hdfs.install()
+    await hdfs.settle()
+    expect(await asClient('hdfs dfs -cat /first-file')).toBe('namenode-0\n')
   })
 })
 

@@ -171,14 +171,15 @@ test(
 async function backUp(job: string): Promise<string> {
   await hdfs.kubectl('create', 'job', job, '--from=cronjob/baton-backup')
   await hdfs.kubectl('wait', `job/${job}`, '--for=condition=Complete', '--timeout=5m')
-  return /saved the backup (\w+)/.exec(await hdfs.kubectl('logs', `job/${job}`))?.[1] ?? ''
+  const log = await hdfs.kubectl('logs', `job/${job}`)
+  expect(log).toMatch(/ends at txid [1-9]\d*, and was [\d.]+ s old/)
+  return /saved the backup (\w+)/.exec(log)?.[1] ?? ''
 }
 
 /** Follows "Backups" on the chart's page, up to the start of the NameNodes. */
 async function loseVolumesAndRestore(apps: string, restore: string): Promise<void> {
   await hdfs.upgrade({ stop: ['datanode', 'namenode'], backup: { restore: '' } })
-  const stopped = '--selector=app in (datanode,namenode)'
-  await hdfs.kubectl('wait', '--for=delete', 'pod', stopped, '--timeout=5m')
+  await hdfs.untilGone('datanode', 'namenode')
   await hdfs.kubectl('delete', 'pvc,pod', `--selector=app in (${apps})`)
   await hdfs.kubectl('rollout', 'status', 'statefulset/baton-journalnode', '--timeout=5m')
 
@@ -237,5 +238,16 @@ describe('backups', { timeout: LIMIT_MS }, () => {
     await hdfs.settle()
     await hdfs.inNameNode('namenode-0', 'hdfs dfs -cp /first-file /second-file')
     expect(await hdfs.inNameNode('namenode-0', 'hdfs dfs -cat /second-file')).toBe('namenode-0\n')
+  })
+
+  test('rendered manifests restore a backup in a first installation, and only once', async () => {
+    await hdfs.uninstall()
+    await hdfs.kubectl('delete', 'pvc', '--selector=app in (namenode,baton-journalnode,baton-server)')
+    await hdfs.sync({ backup: { restore: name }, stop: ['datanode'] })
+    await hdfs.roles()
+    // The volume is no longer empty, so a second restore would fail this step.
+    await hdfs.sync({ stop: [] })
+    await hdfs.kubectl('rollout', 'status', 'statefulset/datanode', '--timeout=10m')
+    expect(await hdfs.inNameNode('namenode-0', 'hdfs dfs -cat /first-file')).toBe('namenode-0\n')
   })
 })

@@ -42,6 +42,14 @@ export class Testbed {
     return `${REGISTRY}/baton-ha:${this.tag}`
   }
 
+  /** Kubernetes would look for the namespace's pods again only after half of their grace period. */
+  async deleteNamespace(name: string): Promise<void> {
+    const remove = (...words: string[]) => this.cluster.kubectl(['delete', ...words])
+    await remove('statefulsets,deployments,cronjobs,jobs', '--all', `--namespace=${name}`)
+    await remove('pods', '--all', '--now', `--namespace=${name}`)
+    await remove('namespace', name, '--ignore-not-found')
+  }
+
   /**
    * Returns an installation of this checkout's image that has not begun yet. Its namespace is empty,
    * and refuses pods below the level `restricted`.
@@ -49,7 +57,7 @@ export class Testbed {
   async prepare(namespace = NAMESPACE): Promise<Installation> {
     const isFirst = namespace === NAMESPACE
     const namespaces = isFirst ? [namespace, CLIENT_NAMESPACE] : [namespace]
-    await this.cluster.kubectl(['delete', 'namespace', ...namespaces, '--ignore-not-found'])
+    for (const name of namespaces) await this.deleteNamespace(name)
     for (const name of namespaces) await this.cluster.kubectl(['create', 'namespace', name])
     const hdfs = new Installation(this.cluster, namespace, {
       images: { baton: this.image },
