@@ -221,7 +221,7 @@ export class Installation {
       'wait',
       '--for=condition=Ready',
       'pod',
-      '--selector=app!=baton-jobs',
+      '--selector=app!=baton-jobs,app.kubernetes.io/component!=jobs',
       '--timeout=5m',
     )
   }
