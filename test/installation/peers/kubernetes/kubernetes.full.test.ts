@@ -695,14 +695,17 @@ describe('a new installation without Kerberos', { timeout: LIMIT_MS }, () => {
       journalnode: { nodeSelector },
     })
     await hdfs.upgrade(place({ 'kubernetes.io/os': 'none' }))
-    const isPending = async () => (await hdfs.fieldOfPods('namenode', 'status.phase')).includes('Pending')
+    const isPending = async () =>
+      (await hdfs.fieldOfPods('namenode', 'status.phase')).includes('Pending')
     await until("a NameNode's pod is pending", isPending, PATIENCE)
     await hdfs.upgrade({ stop: ['datanode', 'namenode'] })
     await hdfs.untilGone('datanode', 'namenode')
     await hdfs.uninstall()
 
     hdfs.set({ stop: [], ...place(undefined) })
-    await expect(hdfs.upgrade({ nameservice: 'other' })).rejects.toThrow('Set nameservice=mycluster')
+    await expect(hdfs.upgrade({ nameservice: 'other' })).rejects.toThrow(
+      'Set nameservice=mycluster',
+    )
     await hdfs.install()
     await hdfs.settle()
     expect(await asClient('hdfs dfs -cat /first-file')).toBe('namenode-0\n')

@@ -242,7 +242,11 @@ describe('backups', { timeout: LIMIT_MS }, () => {
 
   test('rendered manifests restore a backup in a first installation, and only once', async () => {
     await hdfs.uninstall()
-    await hdfs.kubectl('delete', 'pvc', '--selector=app in (namenode,baton-journalnode,baton-server)')
+    await hdfs.kubectl(
+      'delete',
+      'pvc',
+      '--selector=app in (namenode,baton-journalnode,baton-server)',
+    )
     await hdfs.sync({ backup: { restore: name }, stop: ['datanode'] })
     await hdfs.roles()
     // The volume is no longer empty, so a second restore would fail this step.
