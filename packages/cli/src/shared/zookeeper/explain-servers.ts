@@ -16,7 +16,7 @@ const UNREACHED: Readonly<Record<string, string>> = {
   EACCES: 'this user may not connect to it',
 }
 
-const NO_MAJORITY = 'a majority of its ensemble must run and reach one another'
+const NO_MAJORITY = 'a majority of its ensemble must have data, run, and reach one another'
 const LOG = 'its log says why'
 
 const SHOWN_CHARS_MAX = 60

@@ -156,10 +156,18 @@ export function adviceWithoutLeader(
   }
   // An empty server may have got the id of an old one.
   const heard = new Set([sid, ...[...others.keys()].filter(other => !blank.has(other))])
-  const lacking = jointMemberships(own, historyMemberships)
-    .slice(0, -1)
-    .find(membership => !membership.containsQuorum(heard))
-  if (lacking === undefined) return undefined
+  const earlier = jointMemberships(own, historyMemberships).slice(0, -1)
+  const lacking = earlier.find(membership => !membership.containsQuorum(heard))
+  if (lacking === undefined) {
+    const empty = [...own.voters].filter(voter => blank.has(voter))
+    const last = earlier.at(-1)
+    if (last === undefined || empty.length === 0 || own.containsQuorum(heard)) return undefined
+    const text =
+      `there is no data on ${serversText(empty)}, and a server without data has no vote, so the ` +
+      'new list lacks a majority. Start the missing old servers. Or restart the old servers with ' +
+      `the list ${formatVoters(last)}, and change the list when the new ones have copied the data`
+    return { text, isDue: true }
+  }
   const missing = [...lacking.voters].filter(voter => !heard.has(voter))
   const text =
     `this data was last served with the list of servers ${formatVoters(lacking)}. Electing the ` +

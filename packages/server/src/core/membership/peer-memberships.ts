@@ -20,6 +20,8 @@ export class PeerMemberships {
   readonly #connected = new Set<number>()
   /** Servers that have no data and are looking for a leader. */
   readonly #blank = new Set<number>()
+  /** Connected servers that have shown data. If they abstain later, their ballots hide it. */
+  readonly #withData = new Set<number>()
   #unknownLeader: MembershipView['unknownLeader']
   /**
    * The leaders of other ensembles, whose history is unrelated to this server's. The map has the
@@ -35,7 +37,8 @@ export class PeerMemberships {
     // epoch, drop that record. Its data may have been deleted, and it may have joined our ensemble.
     const isLater = !message.isLooking && message.peerEpoch > (this.#otherEnsembles.get(sid) ?? 0)
     if (isLater) this.#otherEnsembles.delete(sid)
-    if (message.isLooking && !message.hasHistory) this.#blank.add(sid)
+    if (message.hasHistory && message.leader === sid) this.#withData.add(sid)
+    if (message.isLooking && !message.hasHistory && !this.#withData.has(sid)) this.#blank.add(sid)
     else this.#blank.delete(sid)
     if (message.isLooking) return
     const { leader } = message
@@ -45,6 +48,7 @@ export class PeerMemberships {
   /** `mayHaveEnded` is true if a new connection has failed too. The server may return with other data. */
   onDisconnected(sid: number, { mayHaveEnded }: { readonly mayHaveEnded: boolean }): void {
     this.#connected.delete(sid)
+    this.#withData.delete(sid)
     if (mayHaveEnded) this.#otherEnsembles.delete(sid)
   }
 
