@@ -20,6 +20,7 @@ export { HostNames, type LookUp, type LookupResult } from './network/host-names.
 export * from './network/ip-literal.ts'
 export { findAddresses, limitLookups, lookUpAhead } from './network/lookups.ts'
 export * from './network/network.ts'
+export { patientRuntime } from './network/patient-runtime.ts'
 export * from './network/send-limits.ts'
 export * from './processes/exec.ts'
 export * from './processes/output-limit.ts'

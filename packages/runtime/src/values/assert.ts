@@ -23,3 +23,12 @@ export function unreachable(value: never): never {
 export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error)
 }
+
+/** Returns a handler for `catch` that turns errors of these classes into undefined, and throws all others. */
+export function ignoring(
+  ...kinds: readonly (abstract new (...args: never[]) => Error)[]
+): (error: unknown) => undefined {
+  return error => {
+    if (!kinds.some(kind => error instanceof kind)) throw error
+  }
+}

@@ -6,6 +6,10 @@ import { ProgramStreams } from './program-streams.ts'
 import { EXIT_KILLED, startProgram, type RunningProgram } from './running-program.ts'
 import { startFailure, type StartFailure } from './start-child.ts'
 
+/** All children share one listener, because Node warns of more than ten. */
+const killsAtExit = new Set<() => void>()
+const killAll = (): void => killsAtExit.forEach(kill => kill())
+
 /**
  * How long to wait for remaining output after a program has exited. The wait needs a limit, because
  * a background process that the program started may keep the output pipes open forever.
@@ -74,14 +78,16 @@ async function supervise(
   if (signal?.aborted === true) kill()
   // Kill the child's process group if our own process exits first. The child may be a fencing
   // script, which must not keep running without its controller.
-  process.once('exit', kill)
+  if (killsAtExit.size === 0) process.once('exit', killAll)
+  killsAtExit.add(kill)
 
   const end = await Promise.race([running.ended, survival])
   cancelLimit()
   if (end !== 'survived') await within(nodeClock, OUTPUT_GRACE_MS, streams.drained())
   clearTimeout(grace)
   signal?.removeEventListener('abort', kill)
-  process.off('exit', kill)
+  killsAtExit.delete(kill)
+  if (killsAtExit.size === 0) process.off('exit', killAll)
   return { end, timedOut }
 }
 
