@@ -1,7 +1,20 @@
 /** Finds out whether a backup lacks writes that its server or its ensemble has confirmed. */
+import { realpath } from 'node:fs/promises'
+import { dirname, resolve } from 'node:path'
 import { askWord, readSrvr, type WordAnswer } from '@baton/client'
-import { NetworkError, type Address, type Runtime } from '@baton/runtime'
-import { isWildcard, type QuorumConfig, type ServerConfig } from '@baton/server'
+import { notReadable } from '@baton/host/access/readable-files'
+import { findDaemons } from '@baton/host/daemons/daemons'
+import {
+  ignoring,
+  DiskError,
+  NetworkError,
+  parseAddress,
+  type Address,
+  type Runtime,
+} from '@baton/runtime'
+import { ConfigError, directoryUser, isWildcard, readZooCfg } from '@baton/server'
+import type { QuorumConfig, ServerConfig } from '@baton/server'
+import type { Invocation } from '../../shared/command-line/invocation.ts'
 
 const CONNECT_MS_MAX = 1_000
 /** Each attempt waits for a second, which a long garbage collection may exceed. */
@@ -24,13 +37,35 @@ const FAULTS: readonly (readonly [(srvr: ReturnType<typeof readSrvr>) => boolean
   [({ hasOtherTree }) => hasOtherTree, "the data of this server differs from its leader's"],
 ]
 
-/** Asks the server of this zoo.cfg. A server that turns the question away is assumed to be up to date. */
-export async function askStanding(runtime: Runtime, config: ServerConfig): Promise<ServerStanding> {
-  const { clientAddress, quorum } = config
+type Server = Pick<ServerConfig, 'clientAddress'> & Partial<Pick<ServerConfig, 'quorum'>>
+
+/** Finds the server that runs on the files in `directory`. Baton's holds a lock there, and Apache's does not. */
+export async function findServerOf(
+  { io, runtime: { disk } }: Invocation,
+  directory: string,
+): Promise<Server | undefined> {
+  // A backup must also work from a read-only mount, and beside another user's server.
+  const ifClosed = ignoring(DiskError, ConfigError)
+  const dataDir = dirname(await realpath(directory))
+  const user = await directoryUser(disk, { dataDir, dataLogDir: dataDir }).catch(ifClosed)
+  if (user?.holder !== undefined) return { clientAddress: parseAddress(user.holder.clientAddress) }
+  for (const { conf, process } of await findDaemons(await io.host(), 'server')) {
+    const options = { environment: {}, isForData: true }
+    const config = await readZooCfg(disk, conf, options).catch(ifClosed)
+    const own = config && (await realpath(resolve(process.cwd, config.dataDir)).catch(notReadable))
+    if (own === dataDir) return config
+  }
+  return undefined
+}
+
+/** A server that turns the question away is assumed to be up to date. */
+export async function askStanding(runtime: Runtime, server: Server): Promise<ServerStanding> {
+  const { clientAddress, quorum } = server
   const host = isWildcard(clientAddress.host) ? 'localhost' : clientAddress.host
   let word = await askWord(runtime, { ...clientAddress, host }, 'srvr')
+  // A port for TLS waits for a fifth byte, and then closes the connection unless it hangs.
   for (let count = 1; isUnanswered(word) && count < ATTEMPTS_MAX; count++)
-    word = await askWord(runtime, { ...clientAddress, host }, 'srvr')
+    word = await askWord(runtime, { ...clientAddress, host }, 'srvr\n')
   if (isUnanswered(word))
     return { whyOld: 'this server does not answer, and may hang', appliedZxid: 0 }
   if (word.kind !== 'text') {

@@ -29,8 +29,8 @@ server may be running, and it may be ZooKeeper's own. Its files are only read.`)
       ],
     )
     .notes(`
-Run it as the user of the server, on one server of the ensemble. With a zoo.cfg and without --at, the
-command also checks that this server answers and is up to date. If not, the file is still written.
+Run it as the user of the server, on one server of the ensemble. Without --at, the command also checks
+that a running server answers and is up to date. If not, the file is still written.
 The file is a ZooKeeper snapshot, which ZooKeeper 3.6 and newer can load. It gets its final name only
 when it is complete. Znodes may hold passwords, so protect the file like the data directory.`)
     .exitCodes(

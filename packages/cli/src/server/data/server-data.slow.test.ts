@@ -5,6 +5,7 @@
 import { once } from 'node:events'
 import { createServer } from 'node:net'
 import { chown, mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { createServer as createTlsServer } from 'node:tls'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
@@ -89,6 +90,13 @@ describe.sequential('backup and restore of an ensemble', () => {
     ])
   })
 
+  test('baton ensemble judges a zoo.cfg whose JAAS file only the unit of its server names', async () => {
+    const text = `${await readFile(zooCfg(1), 'utf8')}quorum.auth.enableSasl=true\n`
+    await writeFile(zooCfg(9), text)
+    const { stdout } = await run(['ensemble', 'show', '--json', '--zoo-cfg', zooCfg(9)])
+    expect(JSON.parse(stdout).servers).toContainEqual(expect.objectContaining({ isOwn: true }))
+  })
+
   test('a backup that may lack confirmed writes is written, but the command fails', async () => {
     const backUp = (sid: number) => run(['server', 'backup', zooCfg(sid), `${directory}/old${sid}`])
     const failsWith = (text: string) => ({ rc: 1, stderr: expect.stringContaining(text) })
@@ -107,7 +115,15 @@ describe.sequential('backup and restore of an ensemble', () => {
       socket.resume().on('error', error => expect(error.code).toBe('ECONNRESET'))
     }).listen(ports[2], '127.0.0.1')
     expect(await backUp(3)).toMatchObject(failsWith('may hang'))
+    const backUpDirectory = (sid: number) =>
+      run(['server', 'backup', dataDir(sid), `${directory}/copy${sid}`])
+    // That server does not hold the lock of the directory.
+    expect(await backUpDirectory(3)).toMatchObject(withAge)
+    expect(await backUpDirectory(1)).toMatchObject(failsWith('no leader'))
     await once(hung.close(), 'close')
+    const onlyTls = createTlsServer().listen(ports[2], '127.0.0.1')
+    expect(await backUp(3)).toMatchObject(withAge)
+    await once(onlyTls.close(), 'close')
     await Promise.all([start(2), start(3)])
   })
 

@@ -14,7 +14,7 @@ import { findListenProblem } from '../../shared/daemons/try-addresses.ts'
 import { stateFacts, stateText } from '../../shared/stored-state/output.ts'
 import { withProgress } from '../../shared/stored-state/progress.ts'
 import { identifySource, readState, readStateToRestore } from '../../shared/stored-state/source.ts'
-import { askStanding } from './backup-age.ts'
+import { askStanding, findServerOf } from './backup-age.ts'
 import { restoreIntoRunning, type RestoreOptions } from './restore-into-running.ts'
 
 interface BackupOptions {
@@ -62,11 +62,14 @@ async function readForBackup(
 ): Promise<{ readonly state: HistoryState; readonly whyOld?: string | undefined }> {
   const { runtime, options } = run
   const source = await identifySource(run, from)
-  if (source.kind !== 'server' || options.at !== undefined) {
+  if (source.kind === 'snapshot' || options.at !== undefined) {
     return { state: await readState(run, from, options.at) }
   }
+  const server =
+    source.kind === 'server' ? source.config : await findServerOf(run, source.directories.snapshots)
+  if (server === undefined) return { state: await readState(run, from) }
   // Ask first, so that the files must have every write that the answer names.
-  const { whyOld, appliedZxid } = await askStanding(runtime, source.config)
+  const { whyOld, appliedZxid } = await askStanding(runtime, server)
   let state = await readState(run, from)
   if (whyOld !== undefined || state.lastZxid >= appliedZxid) return { state, whyOld }
   await sleep(runtime.clock, LOG_LAG_MS)

@@ -60,7 +60,7 @@ export async function lockDirectories(disk: Disk, locking: Locking): Promise<Dis
 /** Returns an error that names the server that uses these directories, if any. Creates no files. */
 export async function directoryUser(
   disk: Disk,
-  config: Locking['config'],
+  config: Pick<ServerConfig, 'dataDir' | 'dataLogDir'>,
 ): Promise<DirectoryInUseError | undefined> {
   for (const path of lockFiles(config)) {
     if ((await disk.stat(path)) === undefined) continue
@@ -103,8 +103,8 @@ export async function rewriteLockFiles(disk: Disk, locking: Locking): Promise<vo
   }
 }
 
-function lockFiles({ dataDir, dataLogDir }: Locking['config']): readonly [string, string] {
-  return [`${dataDir}/${LOCK_FILE}`, `${dataLogDir}/${LOG_LOCK_FILE}`]
+function lockFiles({ dataDir, dataLogDir }: Pick<ServerConfig, 'dataDir' | 'dataLogDir'>) {
+  return [`${dataDir}/${LOCK_FILE}`, `${dataLogDir}/${LOG_LOCK_FILE}`] as const
 }
 
 function holderText({ config, owner }: Locking): Uint8Array {
