@@ -25,11 +25,15 @@ async function startMember(kind: string, at: number): Promise<string> {
     : []
   const behind = /foreign|locked/.test(kind) ? await startServer(undefined, lines) : server
   if (behind !== server) onTestFinished(() => behind.stop())
-  const text = mode === 'out' ? 'not currently serving' : `Zxid: 0x1\nMode: ${mode}\n${tree}`
+  const modes = mode.split(', then ')
+  const answerSrvr = () => {
+    const now = modes.length > 1 ? modes.shift() : modes[0]
+    return now === 'out' ? 'not currently serving' : `Zxid: 0x1\nMode: ${now}\n${tree}`
+  }
   const member = createServer(socket =>
     socket.once('data', first => {
       const isSrvr = String(first).startsWith('srvr')
-      if (isSrvr && kind !== 'locked') return void socket.end(text)
+      if (isSrvr && kind !== 'locked') return void socket.end(answerSrvr())
       const upstream = connect(parseAddress((isSrvr ? server : behind).address))
       upstream.write(first)
       pipeline(socket, upstream, socket, () => {})
@@ -51,6 +55,8 @@ test.each([
   ['show', 'locked and foreign', 'out', 1],
   ['add NEW', 'follower', 'follower', 0],
   ['add NEW', 'follower', 'standalone', 1],
+  ['add NEW', 'follower', 'read-only, then read-only, then standalone', 1],
+  ['add NEW', 'follower', 'read-only, then follower', 0],
   ['replace 3 NEW', 'out', 'follower', 0],
   ['replace 3 NEW', 'follower', 'standalone', 1],
 ])(

@@ -2,7 +2,7 @@
 import { parseConnectString, ZooKeeperError } from '@baton/client'
 import type { ZooKeeper } from '@baton/client'
 import { every, poll, softwareText, UNKNOWN_SOFTWARE } from '@baton/runtime'
-import { changedMembership, readQuorumText } from '@baton/server'
+import { changedMembership, readQuorumText, readZooCfg } from '@baton/server'
 import { readQuorumRule } from '@baton/server/membership'
 import type { QuorumVerifier, QuorumServer } from '@baton/server'
 import {
@@ -26,7 +26,6 @@ import { EXIT } from '../shared/command-line/exit-codes.ts'
 import type { Invocation } from '../shared/command-line/invocation.ts'
 import { errorText } from '../shared/zookeeper/error-text.ts'
 import { withSession } from '../shared/zookeeper/client-session.ts'
-import { readServerConfig } from '../shared/daemons/server-config.ts'
 import { findDefaultServers } from './default-servers.ts'
 import { detectPage } from '../shared/io/text-page.ts'
 import { printWarnings } from '../shared/io/cli-io.ts'
@@ -61,8 +60,10 @@ export async function runShow(run: Invocation<Options>): Promise<number> {
 /** Asks the servers as `baton adopt` does, which needs neither a login nor a majority. */
 async function showByFile(run: Invocation<Options>, path: string): Promise<number> {
   const { viewEnsemble } = await import('@baton/setup/probes/server')
-  const config = await readServerConfig(run.io, path)
-  const [facts] = (await viewEnsemble(await run.io.runtime(), config)).nameservices
+  // The JVM flags that name a JAAS file or a key store may be known only to the server's unit.
+  const { io, runtime } = run
+  const config = await readZooCfg(runtime.disk, path, { environment: io.env, isForData: true })
+  const [facts] = (await viewEnsemble(runtime, config)).nameservices
   const ensemble = facts && toMembership(facts)
   if (ensemble !== undefined) return show(run, ensemble)
   const [server, ...others] = facts?.coordinationServers ?? []
