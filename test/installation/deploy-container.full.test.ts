@@ -335,6 +335,7 @@ test.for([
   [{ common: { coreSite: { 'fs.permissions.umask-mode': 0o77 } } }, 'want string'],
   [{ common: { coreSite: { 'a.limit': 2 ** 63 } } }, '/common/coreSite/a.limit'],
   [{ namenode: { hdfsSite: { 'baton.zkfc.notify': '/opt/page' } } }, 'can carry a password'],
+  [{ common: { hdfsSite: { 'dfs.ha.fencing.methods': 'shell(off pw)' } } }, 'can carry a password'],
   [{ client: { coreSite: { 'baton.events.redis.url.a': 'redis://r' } } }, 'can carry a password'],
   [{ kerberos: { enabled: true } }, 'needs kerberos.realm'],
   [{ kerberos: { ...KERBEROS, enabled: false } }, 'would run without Kerberos'],

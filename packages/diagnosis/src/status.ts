@@ -30,3 +30,4 @@ export {
   askServerSettings,
   listFormattedNameservices,
 } from './collector/servers/server-settings.ts'
+export { AnswerCache } from './collector/answer-cache.ts'

@@ -384,6 +384,34 @@ test('a fencing check in a file that everybody can read gets only a notice', asy
   expect(findings.filter(finding => finding.key === key)).toMatchObject([{ severity: 'notice' }])
 })
 
+const IN_POD = { KUBERNETES_SERVICE_HOST: '127.0.0.1' }
+
+async function listRulesAt(address: string, env: object): Promise<readonly string[]> {
+  const words = ['check', '--offline', '--json', '--conf', join(root, 'nn1')]
+  const { stdout } = await run(words, { io: { env, localAddresses: () => [address] } })
+  return JSON.parse(stdout).findings.map(({ rule }) => rule)
+}
+
+test("among pods, only a NameNode's needs a fencing method", async () => {
+  edit('nn1/hdfs-site.xml', /nn(\d)\.example\.com/g, '192.0.2.$1')
+  edit('nn1/hdfs-site.xml', 'sshfence(hdfs)', '')
+  expect(await listRulesAt('192.0.2.3', IN_POD)).not.toContain('no-fencing')
+  expect(await listRulesAt('192.0.2.2', IN_POD)).toContain('no-fencing')
+  expect(await listRulesAt('192.0.2.3', {})).toContain('no-fencing')
+})
+
+test.each([
+  [0o440, 'a pod', false],
+  [0o444, 'a pod', true],
+  [0o440, 'a host', true],
+])('a secret file with the mode %d on %s is reported: %s', async (mode, place, isReported) => {
+  writeFileSync(join(root, 'id'), '')
+  chmodSync(join(root, 'id'), mode)
+  edit('nn1/hdfs-site.xml', '/etc/baton/fencing/id_ecdsa', join(root, 'id'))
+  const rules = await listRulesAt('192.0.2.2', place === 'a pod' ? IN_POD : {})
+  expect(rules.includes('open-to-others')).toBe(isReported)
+})
+
 test('an ssh key for fencing that other users can read is reported', async () => {
   const key = join(root, 'id')
   writeFileSync(key, '', { mode: 0o644 })

@@ -154,9 +154,10 @@ test.each([
   'ha.zookeeper.auth=digest:hdfs:hush',
   'fs.obs.secret.key=hush',
   'dfs.ha.fencing.methods=shell(ipmitool -P hush power off)',
+  'dfs.ha.fencing.methods.ns=shell(/opt/off ops hush)',
 ])('-D %s is refused, because the site files are public', async option => {
   const { stdout, stderr } = await tryInit('-D', option, ...HOSTS)
-  expect(stderr).toContain(`-D ${option.split('=')[0]} seems to contain a secret`)
+  expect(stderr).toContain(`-D ${option.split('=')[0]} can carry a secret`)
   expect(stdout + stderr).not.toContain('hush')
   expect(existsSync(at('out'))).toBe(false)
 })

@@ -10,6 +10,10 @@ import type { Answer } from '../core/facts/facts.ts'
 const REUSE_MS = {
   /** Asking systemd starts a program. */
   units: 2_000,
+  /** The tables of this host grow with the nameservices, whose polls share one reading. */
+  listeners: 250,
+  portOwners: 500,
+  localNameNodes: Infinity,
   /** The list of DataNodes can be large. */
   dataNodes: 5_000,
   /** The controllers' events are large, and change little during an outage. */

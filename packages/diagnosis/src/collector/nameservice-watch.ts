@@ -13,6 +13,7 @@ import {
   isAutomaticFailoverEnabled,
   misspeltNameService,
   mayBeRouters,
+  oncePerConfiguration,
   openWebClientTls,
   QJOURNAL_KEYS,
   QJournalProtocol,
@@ -23,15 +24,16 @@ import {
 } from '@baton/hadoop'
 import type { BuiltCommand } from '@baton/hadoop/cluster-commands'
 import { resolveJournalNodes, peersOf, type JournalPeers } from '@baton/journal'
-import { assert, formatAddress, isIpLiteral, NetworkError, parseAddress } from '@baton/runtime'
-import type { Address, GetWebTicket, Network, Runtime } from '@baton/runtime'
 import {
-  ControlClient,
-  createTarget,
-  mayProtectBlocks,
-  stateDirectories,
-  TAKEOVER_ANSWER_MS,
-} from '@baton/zkfc'
+  ignoring,
+  assert,
+  formatAddress,
+  isIpLiteral,
+  NetworkError,
+  parseAddress,
+} from '@baton/runtime'
+import type { Address, GetWebTicket, Network, Runtime } from '@baton/runtime'
+import { ControlClient, createTarget, stateDirectories, TAKEOVER_ANSWER_MS } from '@baton/zkfc'
 import type { EventsPage, EventsRequest, HaServiceTarget, TakeoverVerdict } from '@baton/zkfc'
 import { completeAdvice } from '../core/advice.ts'
 import { CALL_LIMITS } from './answer-of.ts'
@@ -39,14 +41,11 @@ import { findExitDuringScript } from './name-nodes/exit-during-script.ts'
 import { askController } from './name-nodes/ask-controller.ts'
 import { askJournalNodes, type PendingWriter } from './journal-nodes/ask-journal-nodes.ts'
 import {
-  askCheckpoint,
-  askMissingBlockCount,
   askNameNode,
-  askPendingReportCount,
   askState,
   askDataNodes,
   askIsManual,
-  askStorage,
+  askDetails,
 } from './name-nodes/ask-name-node.ts'
 import type { NameNodeTools } from './name-nodes/ask-name-node.ts'
 import { askCoordination, openCoordination, type Coordination } from './servers/coordination.ts'
@@ -90,7 +89,6 @@ import {
   isBusy,
   isLate,
   isRefused,
-  isStandby,
   reportOf,
   unlessStuck,
   valueOf,
@@ -104,6 +102,7 @@ interface NameserviceWatchOptions {
   readonly sessions: ServerSessions
   /** Shared by the watches of a command. */
   readonly readUnits: ReadUnits
+  readonly hostCache: AnswerCache
   /** The user name that the servers see. */
   readonly user: string
   /** The Kerberos login, if Kerberos is on. The field `user` is then used only in messages. */
@@ -251,7 +250,7 @@ export class NameserviceWatch {
 
   /** Reads the facts from which `poll` builds the status. */
   async observe(stalls?: StallQuery): Promise<NameserviceFacts> {
-    const { runtime, nameservice, conf, user, caller, command } = this.#options
+    const { runtime, nameservice, conf, user, caller, command, hostCache } = this.#options
     const { clock } = runtime
     const { cache } = this.#tools
     const ownConf = this.#nameNodes[0]?.target.conf ?? conf
@@ -290,7 +289,7 @@ export class NameserviceWatch {
       ),
       mayBeRouters: mayBeRouters(conf, nameservice),
       ownId: readOwnId(conf, nameservice),
-      listeners: await readListeners(runtime.disk),
+      listeners: await hostCache.reuse('listeners', '', () => readListeners(runtime.disk)),
       slowLookups: runtime.network
         .slowLookups()
         .filter(
@@ -318,9 +317,11 @@ export class NameserviceWatch {
     if (!status.findings.some(needsSetup)) return status
     this.#setup ??= hostSetupReader(this.#options, facts)
     const ports = stalls ? listSilentPorts(facts) : []
+    const findOwners = async () => this.#options.findPortOwners?.(ports)
+    const key = ports.map(({ address }) => address).join()
     const [setup, portOwners] = await Promise.all([
       this.#setup(),
-      ports.length > 0 ? this.#options.findPortOwners?.(ports) : undefined,
+      ports.length > 0 ? this.#options.hostCache.reuse('portOwners', key, findOwners) : undefined,
     ])
     this.#troubled = { ...facts, setup, portOwners }
     return buildStatus(this.#troubled)
@@ -506,11 +507,6 @@ export class NameserviceWatch {
     // Only the HDFS superuser may call monitorHealth. So if a NameNode answered that call, this
     // process is taken to run as the same user as the controllers, unless that is known to be wrong.
     const isControllerUser = isSuperuser(found) && !this.#options.caller?.isOtherAccount
-    const mustCount = found
-      .filter(isActive)
-      .every(node =>
-        mayProtectBlocks({ safeMode: valueOf(node.safeMode), dataNodes: node.dataNodes }),
-      )
     return Promise.all(
       this.#nameNodes.map(async ({ fencing, target }, at) => {
         const node = found[at]
@@ -524,34 +520,11 @@ export class NameserviceWatch {
           isControllerUser ? whyNot : "only the controllers' user can test them",
           this.#findHadoopFencer(found, node),
         )
-        const { cache } = this.#tools
-        const isCounted = mustCount && isStandby(node)
-        const isWitness =
-          isActive(node) &&
-          valueOf(node.safeMode) === '' &&
-          found.some(one => valueOf(one.safeMode))
-        const [rehearsal, pendingReportCount, missingBlockCount, checkpoint, storage] =
-          await Promise.all([
-            cache.orLast(`fencing of ${node.id}`, asked),
-            isCounted ? askPendingReportCount(this.#pollTools, target) : undefined,
-            isWitness ? askMissingBlockCount(this.#tools, target) : undefined,
-            isActive(node) && !isBusy(node) && node.lastTxid.kind === 'answered'
-              ? askCheckpoint(this.#pollTools, target)
-              : undefined,
-            node.software?.implementation === 'java' &&
-            node.status.kind === 'answered' &&
-            !isBusy(node)
-              ? askStorage(this.#tools, target)
-              : undefined,
-          ])
-        return {
-          ...node,
-          ...storage,
-          pendingReportCount,
-          missingBlockCount,
-          checkpoint,
-          fencing: rehearsal,
-        }
+        const [rehearsal, details] = await Promise.all([
+          this.#tools.cache.orLast(`fencing of ${node.id}`, asked),
+          askDetails(this.#tools, this.#pollTools.web, target, { node, all: found }),
+        ])
+        return { ...node, ...details, fencing: rehearsal }
       }),
     )
   }
@@ -706,29 +679,24 @@ async function openHttpsNetwork({
   runtime,
 }: NameserviceWatchOptions): Promise<Network | undefined> {
   if (httpPolicy(conf).http) return undefined
-  try {
-    return runtime.network.secured(await openWebClientTls(conf, runtime))
-  } catch (error) {
-    if (!(error instanceof ConfigurationError)) throw error
-    return undefined
-  }
+  const tls = await openWebClientTls(conf, runtime).catch(ignoring(ConfigurationError))
+  return tls && runtime.network.secured(tls)
 }
+
+const listJournals = oncePerConfiguration(conf => peersOf(conf, () => {}))
 
 async function findJournalPeers({
   conf,
   nameservice,
   runtime,
 }: NameserviceWatchOptions): Promise<JournalPeers | undefined> {
-  const all = peersOf(conf, () => {})
+  const all = listJournals(conf)
   const own = all.find(({ nameServiceId }) => nameServiceId === nameservice)
   const journal = own ?? all.find(({ nameServiceId }) => nameServiceId === undefined)
   if (journal === undefined) return undefined
-  try {
-    return await resolveJournalNodes(runtime.network, journal)
-  } catch (error) {
-    if (!(error instanceof NetworkError)) throw error
-    return journal
-  }
+  return (
+    (await resolveJournalNodes(runtime.network, journal).catch(ignoring(NetworkError))) ?? journal
+  )
 }
 
 async function describeNameNodes(

@@ -10,6 +10,9 @@ import { splitTrimmed } from './value-parsers.ts'
 
 export const SENSITIVE = 'hadoop.security.sensitive-config-keys'
 
+const TAKES_FILE =
+  /^(?:(?:ha|hadoop)\.(?:zookeeper|zk)\.auth|baton\.(?:zkfc\.notify|events\.redis\.url|fencing\.shell\.checks))(?:\.|$)/
+
 const PATTERNS: readonly RegExp[] = [
   /secret$/i,
   /password$/i,
@@ -21,10 +24,7 @@ const PATTERNS: readonly RegExp[] = [
   /credential$/,
   /oauth.*(?:secret|password|token)/i,
   /\.token$/i,
-  /^(?:ha|hadoop)\.(?:zookeeper|zk)\.auth(?:\.|$)/,
-  /^baton\.events\.redis\.url(?:\.|$)/,
-  /^baton\.fencing\.shell\.checks(?:\.|$)/,
-  /^baton\.zkfc\.notify(?:\.|$)/,
+  TAKES_FILE,
 ]
 
 const SECRET_NAME =
@@ -99,4 +99,9 @@ export function compilePatterns(list: string): readonly JavaPattern[] | SyntaxEr
     if (error instanceof SyntaxError) return error
     throw error
   }
+}
+
+/** True if the key takes `@FILE` in place of its value. */
+export function takesFile(key: string): boolean {
+  return TAKES_FILE.test(key)
 }

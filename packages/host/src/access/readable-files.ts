@@ -2,6 +2,8 @@
 import { readdir, readFile } from 'node:fs/promises'
 import { hostPath } from '@baton/runtime/node/host-root'
 
+const UNREADABLE = /^E(?:NOENT|NOTDIR|ISDIR|LOOP|NAMETOOLONG|SRCH|ACCES|PERM|INVAL|NXIO)$/
+
 export async function list(path: string): Promise<readonly string[]> {
   return (await readdir(hostPath(path)).catch(notReadable)) ?? []
 }
@@ -12,7 +14,5 @@ export async function read(path: string): Promise<string> {
 
 /** Ignores errors for files that are missing, unreadable or broken links, or whose process ended. */
 export function notReadable(error: unknown): undefined {
-  const { code = '' } = error as NodeJS.ErrnoException
-  if (!['ENOENT', 'EACCES', 'ENOTDIR', 'EISDIR', 'ELOOP', 'EPERM', 'ESRCH'].includes(code))
-    throw error
+  if (!UNREADABLE.test((error as NodeJS.ErrnoException).code ?? '')) throw error
 }

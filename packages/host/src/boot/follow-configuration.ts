@@ -5,7 +5,7 @@ import {
   Configuration,
   ConfigurationError,
   effectiveKey,
-  getNameServiceIds,
+  ownNameServiceIds,
   hadoopDefault,
   type Identity,
 } from '@baton/hadoop'
@@ -118,7 +118,7 @@ async function followSite(trail: Trail, kind: BootDaemon, settings: DaemonSettin
   const keys = await findOwnKeys(trail, kind, conf, key)
   // A JournalNode of several nameservices opens a journal's directory only when that is used.
   const isLazy =
-    keys.some(one => one !== key) && kind === 'journalnode' && listNameservices(conf).length > 1
+    keys.some(one => one !== key) && kind === 'journalnode' && ownNameServiceIds(conf).length > 1
   for (const own of keys) {
     const written = conf.getRaw(own) ?? hadoopDefault(key) ?? ''
     const value = conf.with([[own, written]]).get(own) ?? ''
@@ -143,7 +143,7 @@ async function findOwnKeys(
   conf: Configuration,
   key: string,
 ): Promise<readonly string[]> {
-  const nameservices = listNameservices(conf)
+  const nameservices = ownNameServiceIds(conf)
   const hasSuffix = (one: string): boolean =>
     nameservices.some(name => `${one}.`.startsWith(`${key}.${name}.`))
   if (![...conf.keys()].some(hasSuffix)) return [key]
@@ -156,11 +156,6 @@ async function findOwnKeys(
     if (!(error instanceof ConfigurationError)) throw error
     throw new CannotFollow(`${key} has a suffix, and it is unknown which NameNode the unit starts`)
   }
-}
-
-function listNameservices(conf: Configuration): readonly string[] {
-  const internal = conf.getTrimmedStrings('dfs.internal.nameservices')
-  return internal.length > 0 ? internal : getNameServiceIds(conf)
 }
 
 /** Returns the keys and values of the options `-D`. */

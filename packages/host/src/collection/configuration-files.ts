@@ -4,7 +4,7 @@
  */
 import { stat } from 'node:fs/promises'
 import { basename, dirname, resolve } from 'node:path'
-import { decodeXml, localPath, XmlError, type Configuration } from '@baton/hadoop'
+import { takesFile, decodeXml, localPath, XmlError, type Configuration } from '@baton/hadoop'
 import { EncodingError } from '@baton/security'
 import type { ConfigurationPaths } from '../configuration/configuration-paths.ts'
 import {
@@ -20,9 +20,6 @@ import { lossyText, wholeText } from './collected-text.ts'
 import { readWhole, unlessAbsent, type Collector } from './collector.ts'
 
 const FILES_MAX = 64
-/** The secret keys whose value may be `@/path/file`. */
-const INDIRECT_KEY =
-  /^(?:(?:ha|hadoop)\.(?:zookeeper|zk)\.auth|baton\.zkfc\.notify|baton\.events\.redis\.url|baton\.fencing\.shell\.checks)(?:\.|$)/
 const FORMATS: readonly (readonly [name: RegExp, format: Format])[] = [
   [/^(?:(?:core|hdfs|hdfs-rbf)-site|hadoop-policy|ssl-(?:server|client))\.xml$/, readSiteFile],
   [/^zoo\.cfg(?:\.dynamic(?:\.\w+)?)?$/, readZooCfg],
@@ -87,7 +84,7 @@ export async function readIndirectSecrets(
   conf: Configuration,
 ): Promise<readonly Setting[]> {
   const secrets: Setting[] = []
-  for (const { name, value } of settings.filter(one => INDIRECT_KEY.test(one.name))) {
+  for (const { name, value } of settings.filter(one => takesFile(one.name))) {
     await collector.attempt(`the file that ${name} names`, async () => {
       const expanded = conf.with([[name, value]]).getTrimmed(name)
       if (!expanded?.startsWith('@')) return

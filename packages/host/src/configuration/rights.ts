@@ -1,5 +1,5 @@
 import { access, constants, stat } from 'node:fs/promises'
-import { isKerberosOn, type Configuration } from '@baton/hadoop'
+import { takesFile, isKerberosOn, type Configuration } from '@baton/hadoop'
 import { parentDirectory } from '@baton/runtime'
 import type { ServerConfig } from '@baton/server'
 import { FENCING_METHODS_KEY, stateDirectories } from '@baton/zkfc'
@@ -8,7 +8,6 @@ import {
   listKeysWithSecret,
   nameNodesOf,
   STATE_KEY,
-  takesFile,
   type Files,
   type SensitiveFile,
   type Site,
@@ -26,12 +25,6 @@ const NAME_NODE_KEYS: ReadonlySet<string> = new Set([KEY_FILES, FENCING_METHODS_
 
 /** Matches the absolute path of the script at the start of a shell fencing method. */
 const SCRIPT = /^\s*(?:shell|[\w.]*ShellCommandFencer)\((\/[^\s)"';|&$]+)/gm
-
-/**
- * Matches `key=value` settings that contain no secret: an empty value, a trust store password, or a
- * Redis URL without credentials.
- */
-const NO_PASSWORD = /=$|=rediss?:\/\/[^@]*$/i
 
 /** Matches a public key in the formats of OpenSSH, RFC 4716 and PEM. */
 const PUBLIC_KEY = /(?:^|\s)(?:ssh|ecdsa|sk)-\S+ AAAA|-+ ?BEGIN [A-Z\d ]*PUBLIC KEY/
@@ -78,16 +71,6 @@ function isForNameNode(key: string): boolean {
   return NAME_NODE_KEYS.has(key) || (takesFile(key) && key.startsWith('baton.'))
 }
 
-function holdsPassword(key: string, value: string): boolean {
-  if (takesFile(key) && value.startsWith('@')) return true
-  // The value of `baton.zkfc.notify` is a shell command or a URL. It counts as a secret only if it
-  // is a URL that contains credentials (`user:password@`).
-  if (key.startsWith('baton.zkfc.notify')) return /^https?:\/\/[^/]*@/i.test(value)
-  // Checks are commands. Messages hide them, but a credential store cannot hold them.
-  if (key.startsWith('baton.fencing.shell.checks')) return false
-  return !NO_PASSWORD.test(`${key}=${value}`)
-}
-
 function siteSecrets({ conf }: Site): readonly Named[] {
   const own = nameNodesOf(conf)[0]?.conf
   if (own === undefined) return []
@@ -100,8 +83,9 @@ function siteSecrets({ conf }: Site): readonly Named[] {
   const storePassword = own.getTrimmed(STORE_PASSWORD) ?? ''
   const withSecret = listKeysWithSecret(conf).filter(key => !key.startsWith(FENCING_METHODS_KEY))
   const passwords = [...conf.keys()]
-    .filter(key => takesFile(key) || withSecret.includes(key))
-    .filter(key => holdsPassword(key, conf.getTrimmed(key) ?? ''))
+    .filter(
+      key => withSecret.includes(key) || (takesFile(key) && conf.getTrimmed(key)?.startsWith('@')),
+    )
     .map(key => {
       const value = conf.getTrimmed(key) ?? ''
       const what = key.startsWith(AUTH_KEY) ? 'password of the znodes' : `password ${key}`

@@ -1,9 +1,7 @@
 /** Reads the variables with which a running controller would run its fencing methods. */
 import { readFile, stat } from 'node:fs/promises'
 import { parseEnviron } from '@baton/runtime/proc/process-files'
-
-/** The errors for a process that has exited, or that the kernel does not let this user examine. */
-const UNREADABLE: ReadonlySet<unknown> = new Set(['ENOENT', 'ESRCH', 'EACCES', 'EPERM'])
+import { notReadable } from '../access/readable-files.ts'
 
 /**
  * Returns the environment of the controller, if it runs as the same user. That of another
@@ -13,11 +11,6 @@ export async function readControllerEnvironment(
   pid: number,
 ): Promise<Record<string, string> | undefined> {
   const directory = `/proc/${pid}`
-  try {
-    if ((await stat(directory)).uid !== process.getuid?.()) return undefined
-    return parseEnviron(await readFile(`${directory}/environ`, 'utf8'))
-  } catch (error) {
-    if (error instanceof Error && 'code' in error && UNREADABLE.has(error.code)) return undefined
-    throw error
-  }
+  if ((await stat(directory).catch(notReadable))?.uid !== process.getuid?.()) return undefined
+  return readFile(`${directory}/environ`, 'utf8').then(parseEnviron, notReadable)
 }

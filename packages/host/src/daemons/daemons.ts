@@ -12,6 +12,7 @@ import {
 } from '@baton/runtime/proc/tcp-table'
 import type { HostReader, HostProcess } from '../access/host-reader.ts'
 import { findStarter, type DaemonKind, type Starter } from './starter.ts'
+import { findLogin } from '../access/accounts.ts'
 
 export type { DaemonKind }
 
@@ -80,7 +81,7 @@ export async function processesOf(
   host: HostReader,
   kind: DaemonKind,
 ): Promise<readonly Recognized[]> {
-  return recognizeAll(await host.processes()).filter(one => one.kind === kind)
+  return (await listRunning(host)).filter(one => one.kind === kind)
 }
 
 /** Lists the running daemons of all kinds, and reads nothing about other programs. */
@@ -159,8 +160,7 @@ export function commandLineOf(daemon: Daemon): readonly string[] {
 }
 
 export async function userNameOf(host: HostReader, id: number): Promise<string> {
-  const { stdout } = await host.run(['getent', 'passwd', String(id)])
-  return stdout.split(':')[0] || String(id)
+  return (await findLogin(host, String(id)))?.name ?? String(id)
 }
 
 async function confOf(host: HostReader, daemon: Recognized): Promise<string> {

@@ -4,6 +4,7 @@ import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { UNIT_RULES, applyRules } from '@baton/diagnosis/check'
 import { Configuration } from '@baton/hadoop'
+import { createNodeRuntime } from '@baton/runtime/node'
 import { findDetachedNameNodes } from './name-node-processes.ts'
 import { nameNodeUnits } from './name-node-units.ts'
 
@@ -68,7 +69,10 @@ test.each([
 function unitsOn(address: string) {
   const io = {
     localAddresses: () => [address],
-    runtime: async () => ({ network: { resolve: async host => [host] } }),
+    runtime: async () => ({
+      clock: createNodeRuntime().clock,
+      network: { resolve: async host => [host] },
+    }),
   }
   const conf = Configuration.fromEntries(
     Object.entries({

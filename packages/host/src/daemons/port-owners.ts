@@ -2,7 +2,7 @@
 import { basename } from 'node:path'
 import type { LocalPort, LocalProcess, PortOwner } from '@baton/diagnosis/status'
 import { softLimit, stateIn } from '@baton/runtime/proc/process-files'
-import { decodeIp } from '@baton/runtime/proc/tcp-table'
+import { decodeIp, type TcpSocket } from '@baton/runtime/proc/tcp-table'
 import type { HostProcess, HostReader } from '../access/host-reader.ts'
 import { listListeners, recognize, userNameOf } from './daemons.ts'
 
@@ -18,11 +18,11 @@ const RUNTIMES = /^(?:java|jsvc|node|baton)/
 const DESCRIPTORS_MAX = 2_000
 
 /** Returns the sockets that listen at a port, on all interfaces or at one of the IPv4 addresses. */
-export async function findListeners(
-  host: HostReader,
+export function findListeners(
+  listeners: readonly TcpSocket[],
   { port, ips }: { readonly port: number | undefined; readonly ips: readonly string[] },
-): Promise<readonly Socket[]> {
-  return (await listListeners(host)).flatMap(({ localIp, localPort, uid, inode }) => {
+): readonly Socket[] {
+  return listeners.flatMap(({ localIp, localPort, uid, inode }) => {
     const ip = decodeIp(localIp)
     const isAt = localPort === port && (ip === undefined || ips.includes(ip))
     return isAt ? { link: `socket:[${inode}]`, uid } : []
@@ -35,9 +35,10 @@ export async function findPortOwners(
   ports: readonly LocalPort[],
 ): Promise<Readonly<Record<string, PortOwner>>> {
   const processes = (await host.processes()).filter(one => !one.isInOtherNetwork)
+  const listeners = await listListeners(host)
   const owners: Record<string, PortOwner> = {}
   for (const port of ports) {
-    const [socket] = await findListeners(host, port)
+    const [socket] = findListeners(listeners, port)
     if (socket === undefined) continue
     const process = await findProcess(host, processes, port, socket)
     owners[port.address] = {

@@ -5,6 +5,7 @@
 import { isAbsolute, resolve } from 'node:path'
 import type { LogSubject } from '@baton/diagnosis/status'
 import { hostPath } from '@baton/runtime/node/host-root'
+import type { TcpSocket } from '@baton/runtime/proc/tcp-table'
 import type { HostReader } from '../access/host-reader.ts'
 import { openFilesOf, propertyOf, type Recognized } from '../daemons/daemons.ts'
 import { findListeners } from '../daemons/port-owners.ts'
@@ -25,6 +26,7 @@ export interface LogPlaces {
 export interface Surroundings {
   readonly host: HostReader
   readonly running: readonly Recognized[]
+  readonly listeners: readonly TcpSocket[]
   readonly usualDirectories: readonly string[]
 }
 
@@ -37,15 +39,15 @@ export async function findLogPlaces(
   subject: LogSubject,
   surroundings: Surroundings,
 ): Promise<LogPlaces | undefined> {
-  const { host, running } = surroundings
-  const own = await findProcess(host, subject, running)
+  const { host, running, listeners } = surroundings
+  const own = await findProcess(subject, surroundings)
   if (own === undefined && !subject.isDistinct && subject.unit === undefined) return undefined
   const guessed = subject.isDistinct ? guessDirectories(subject, surroundings) : []
   const directories = own ? directoriesOf(own) : guessed
   const named = own && ownLogFileOf(own, running)
   return {
     process: own?.process,
-    isHanging: subject.isSilent && (await findListeners(host, subject)).length > 0,
+    isHanging: subject.isSilent && findListeners(listeners, subject).length > 0,
     directories: [...new Set(directories.map(path => hostPath(resolve(path))))],
     choose: names => {
       const isNamed = (name: string): boolean =>
@@ -59,13 +61,12 @@ export async function findLogPlaces(
 }
 
 async function findProcess(
-  host: HostReader,
   subject: LogSubject,
-  running: readonly Recognized[],
+  { host, running, listeners }: Surroundings,
 ): Promise<Recognized | undefined> {
   const alike = running.filter(({ kind }) => kind === subject.daemon)
   if (alike.length === 0 || (alike.length === 1 && subject.isDistinct)) return alike[0]
-  const sockets = (await findListeners(host, subject)).map(({ link }) => link)
+  const sockets = findListeners(listeners, subject).map(({ link }) => link)
   for (const one of sockets.length === 0 ? [] : alike) {
     if ((await openFilesOf(host, one.process)).some(file => sockets.includes(file))) return one
   }

@@ -9,7 +9,7 @@ import type { Finding, LogSubject, StatusJson, NameserviceWatch } from '@baton/d
 import type { Configuration } from '@baton/hadoop'
 import type { Clock } from '@baton/runtime'
 import { isOnHost } from '@baton/runtime/node/host-root'
-import { listRunning } from '../daemons/daemons.ts'
+import { listListeners, listRunning } from '../daemons/daemons.ts'
 import { Collector, unlessAbsent } from '../collection/collector.ts'
 import { collectConfiguration, readIndirectSecrets } from '../collection/configuration-files.ts'
 import { usualLogDirectories } from '../collection/logs.ts'
@@ -86,7 +86,8 @@ export class LogQuoter {
   async #read(subjects: readonly LogSubject[], clock: Clock): Promise<Logs> {
     const host = await this.#io.host()
     const { secrets, usualDirectories } = await (this.#settings ??= this.#readSettings(clock))
-    const surroundings = { host, running: await listRunning(host), usualDirectories }
+    const [running, listeners] = await Promise.all([listRunning(host), listListeners(host)])
+    const surroundings = { host, running, listeners, usualDirectories }
     const found = await Promise.all(subjects.map(one => findLogPlaces(one, surroundings)))
     const reader = (this.#reader ??= new LogReader(this.#io.env, clock))
     reader.begin()
@@ -187,7 +188,7 @@ function keyOf({ name, port }: LogSubject): string {
 
 function withLogs(finding: Finding, subjects: readonly LogSubject[], all: Logs): Finding {
   const keys = subjects.filter(one => one.isLocal).map(keyOf)
-  const logs = [...all].flatMap(([key, log]) => (keys.includes(key) ? log : []))
+  const logs = [...new Set(keys)].flatMap(key => all.get(key) ?? [])
   const logHosts = [...new Set(subjects.filter(one => !one.isLocal).map(one => one.host))]
   return { ...finding, ...(logs.length > 0 && { logs }), ...(logHosts.length > 0 && { logHosts }) }
 }

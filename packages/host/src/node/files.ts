@@ -3,25 +3,9 @@ import { constants, lstat, open, readdir, readlink, stat as statOf } from 'node:
 import type { Account, FileFacts } from '../access/host-reader.ts'
 import { run } from './programs.ts'
 import { decodeText, encodeText } from './raw-text.ts'
+import { notReadable } from '../access/readable-files.ts'
 
-const UNREADABLE = [
-  'ENOENT',
-  'ENOTDIR',
-  'EISDIR',
-  'ELOOP',
-  'ENAMETOOLONG',
-  'ESRCH',
-  'EACCES',
-  'EPERM',
-  'EINVAL',
-  'ENXIO',
-]
 const { O_NOCTTY, O_NONBLOCK, S_IFDIR, S_IFMT, S_IFREG } = constants
-
-export function unlessUnreadable(error: unknown): undefined {
-  if (UNREADABLE.includes((error as NodeJS.ErrnoException).code ?? '')) return undefined
-  throw error
-}
 
 /** Only root has rights that it could lend. */
 function isLesser(as: Account | undefined): as is Account {
@@ -37,10 +21,10 @@ async function outputAs(as: Account, script: string, path: string): Promise<stri
 export async function read(path: string, as?: Account): Promise<string | undefined> {
   if (isLesser(as)) return outputAs(as, 'test -f "$0" && exec cat -- "$0"', path)
   // An account may have put a pipe or a link to a device there, which would never end.
-  const file = await open(encodeText(path), O_NONBLOCK | O_NOCTTY).catch(unlessUnreadable)
+  const file = await open(encodeText(path), O_NONBLOCK | O_NOCTTY).catch(notReadable)
   try {
     if (!(await file?.stat())?.isFile()) return undefined
-    return await file?.readFile().then(decodeText, unlessUnreadable)
+    return await file?.readFile().then(decodeText, notReadable)
   } finally {
     await file?.close()
   }
@@ -56,21 +40,21 @@ export async function list(directory: string, as?: Account): Promise<readonly st
     const script = `exec find "$0/" -mindepth 1 -maxdepth 1 -printf '%f\\0'`
     return (await outputAs(as, script, directory))?.split('\0').slice(0, -1).sort() ?? []
   }
-  const names = await readdir(encodeText(directory), 'buffer').catch(unlessUnreadable)
+  const names = await readdir(encodeText(directory), 'buffer').catch(notReadable)
   return names?.map(decodeText) ?? []
 }
 
 export function readLink(path: string): Promise<string | undefined> {
-  return readlink(encodeText(path), 'buffer').then(decodeText, unlessUnreadable)
+  return readlink(encodeText(path), 'buffer').then(decodeText, notReadable)
 }
 
 export function linkOwner(path: string): Promise<number | undefined> {
-  return lstat(encodeText(path)).then(({ uid }) => uid, unlessUnreadable)
+  return lstat(encodeText(path)).then(({ uid }) => uid, notReadable)
 }
 
 export async function stat(path: string, as?: Account): Promise<FileFacts | undefined> {
   if (isLesser(as) && (await outputAs(as, 'test -e "$0"', path)) === undefined) return undefined
-  const found = await statOf(encodeText(path)).catch(unlessUnreadable)
+  const found = await statOf(encodeText(path)).catch(notReadable)
   if (found === undefined) return undefined
   const { uid, gid, mode, size, mtimeMs } = found
   const format = mode & S_IFMT

@@ -11,10 +11,11 @@ import {
   systemdGroupIn,
 } from '@baton/runtime/proc/process-files'
 import type { HostProcess, HostReader } from '../access/host-reader.ts'
-import { linkOwner, list, read, readBytes, readLink, stat, unlessUnreadable } from './files.ts'
+import { linkOwner, list, read, readBytes, readLink, stat } from './files.ts'
 import { run } from './programs.ts'
 import { decodeText } from './raw-text.ts'
 import { readAttributes, tryAttributes } from './read-attributes.ts'
+import { notReadable } from '../access/readable-files.ts'
 
 /** The unit of the times in /proc, which is the same on all processors that Baton supports. */
 const TICK_MS = 10
@@ -50,7 +51,7 @@ function listProcesses(isWanted = (_: readonly string[]) => true): readonly Host
       try {
         return how(`/proc/${pid}/${name}`)
       } catch (error) {
-        return unlessUnreadable(error) ?? ''
+        return notReadable(error) ?? ''
       }
     }
     const cmdline = read('cmdline')

@@ -31,11 +31,8 @@ export interface Unit {
   readonly restart: string
   /** The program of the first `ExecStart=`, or Hadoop's script if env only passes on to that. */
   readonly program: string
-  /** The services that systemd stops together with this unit. */
-  readonly dependents: readonly string[]
 }
 
-const DEPENDENTS = ['RequiredBy', 'BoundBy', 'ConsistsOf'] as const
 const PROPERTIES = [
   'Id',
   'LoadState',
@@ -51,7 +48,6 @@ const PROPERTIES = [
   'Type',
   'Restart',
   'ExecStart',
-  ...DEPENDENTS,
 ] as const
 
 export function hasSystemd(host: HostReader): Promise<boolean> {
@@ -85,7 +81,6 @@ export async function unitOf(host: HostReader, name: string): Promise<Unit> {
     type: shown.Type ?? '',
     restart: shown.Restart ?? '',
     program: shown.ExecStart?.map(programOf)[0] ?? '',
-    dependents: DEPENDENTS.flatMap(key => shown[key] ?? []).filter(one => one.endsWith('.service')),
   }
 }
 

@@ -3,8 +3,9 @@ import { randomUUID } from 'node:crypto'
 import * as fs from 'node:fs/promises'
 import { basename, dirname } from 'node:path'
 import { requireNone } from '@baton/host/access/obstacle'
+import { notReadable } from '@baton/host/access/readable-files'
 import { encodeText } from '@baton/host/node/raw-text'
-import { unlessUnreadable, linkOwner } from '@baton/host/node/files'
+import { linkOwner } from '@baton/host/node/files'
 import { followLinks, writeProblem } from '../operations/account-files.ts'
 import type { Host, WrittenFile } from '../operations/host.ts'
 
@@ -38,7 +39,7 @@ async function openDirectory(path: string): Promise<fs.FileHandle> {
   const parent = await openDirectory(dirname(path))
   try {
     const entry = pathInOpenDirectory(parent, basename(path))
-    const isMissing = (await fs.lstat(entry).catch(unlessUnreadable)) === undefined
+    const isMissing = (await fs.lstat(entry).catch(notReadable)) === undefined
     if (isMissing) await fs.mkdir(entry, { mode: 0o755, recursive: true })
     const folder = await fs.open(entry, O_DIRECTORY | O_NOFOLLOW)
     if (isMissing) {
@@ -65,7 +66,7 @@ async function writeInto(folder: fs.FileHandle, { path, text, mode, owner }: Wri
     await file.sync()
     await fs.rename(temporary, pathInOpenDirectory(folder, basename(path)))
   } catch (error) {
-    if (file) await fs.unlink(temporary).catch(unlessUnreadable)
+    if (file) await fs.unlink(temporary).catch(notReadable)
     throw withRealPathInError(error, path)
   } finally {
     await file?.close()

@@ -1,6 +1,6 @@
 /** Checks what a routine has left behind, once HDFS serves again and all daemons run. */
 import { ZooKeeper, ZooKeeperError } from '@baton/client'
-import { NameserviceWatch, ServerSessions, unitsReader } from '@baton/diagnosis/status'
+import { AnswerCache, NameserviceWatch, ServerSessions, unitsReader } from '@baton/diagnosis/status'
 import { NAMESERVICE, PARENT } from '../controllers/cluster-conf.ts'
 import { connectStringOf, siteConf } from './site-files.ts'
 
@@ -12,6 +12,7 @@ async function askStatus(operator) {
       conf: siteConf(operator.site),
       nameservice: NAMESERVICE,
       sessions: new ServerSessions(runtime),
+      hostCache: new AnswerCache(runtime.clock),
       readUnits: unitsReader(runtime, {}),
       user: 'hdfs',
       environment: {},

@@ -3,7 +3,7 @@
  * in the simulated world decide whether that step was harmless. Nothing here counts members.
  */
 import { judgeStop, judgeTestFence } from '@baton/diagnosis/spare'
-import { NameserviceWatch, ServerSessions, unitsReader } from '@baton/diagnosis/status'
+import { AnswerCache, NameserviceWatch, ServerSessions, unitsReader } from '@baton/diagnosis/status'
 import { observeCluster } from '@baton/diagnosis/status'
 import { Configuration } from '@baton/hadoop'
 import { NAMESERVICE, RPC_PORT } from '../controllers/cluster-conf.ts'
@@ -43,6 +43,7 @@ function inspect(site, host, { user = 'hdfs', entries = [], beside = undefined }
       ...options,
       nameservice: NAMESERVICE,
       sessions: new ServerSessions(runtime),
+      hostCache: new AnswerCache(runtime.clock),
       readUnits: unitsReader(runtime, {}),
       user,
       environment: {},
@@ -174,8 +175,8 @@ export function listQuestions(site: Site): Question[] {
 export async function findRemedyForRetired(site: Site, remedies: readonly string[]) {
   const lists = [site.files]
   for (const { seat, part } of site.daemons) {
-    // A server tells its list only while it serves. A JournalNode is not asked for its list.
-    const tells = part === 'server' ? await site.modeOf(seat) : part !== 'journalnode'
+    // A server tells its list only while it serves. The lists of JournalNodes and controllers decide nothing.
+    const tells = part === 'server' ? await site.modeOf(seat) : part === 'namenode'
     if (tells) lists.push(site.filesOf(seat, part))
   }
   const isServed = await site.hasLeader()

@@ -1,6 +1,7 @@
 import type { Observation } from '@baton/diagnosis/spare'
 import {
   ADVICE_WITHOUT_HA,
+  AnswerCache,
   observeCluster,
   type ObserveOptions,
   NameserviceWatch,
@@ -21,7 +22,7 @@ import {
 } from '@baton/hadoop'
 import type { BuiltCommand } from '@baton/hadoop/cluster-commands'
 import { findPortOwners } from '@baton/host/daemons/port-owners'
-import { limitLookups } from '@baton/runtime'
+import { limitLookups, patientRuntime } from '@baton/runtime'
 import { startInDemo } from '@baton/demo/running'
 import { userName, type CliIo } from '../io/cli-io.ts'
 import { LOOKUPS_MS, openReadingLogin, type Login } from './command-login.ts'
@@ -53,8 +54,11 @@ export async function withWatches<T>(
   task: (watches: readonly NameserviceWatch[], login: Login) => Promise<T>,
   { reusesBeans = false, isForOthers = false, command, login: given }: WatchOptions = {},
 ): Promise<T> {
-  const patient = await io.runtime()
-  const runtime = { ...patient, network: limitLookups(patient, LOOKUPS_MS) }
+  const real = await io.runtime()
+  // The console must know the true age of the answers that it reuses.
+  const patient = reusesBeans ? undefined : patientRuntime(real)
+  const base = patient?.runtime ?? real
+  const runtime = { ...base, network: limitLookups(base, LOOKUPS_MS) }
   const login =
     given ?? (await openReadingLogin(io, conf, one => countDenials(io, conf, named, one)))
   const ticketsUntilMs = isKerberosOn(conf) ? runtime.clock.now() + TICKETS_MS : undefined
@@ -75,6 +79,7 @@ export async function withWatches<T>(
     wantsOutput: !isForOthers && wantsScriptOutput(io),
   }
   const here = {
+    hostCache: new AnswerCache(runtime.clock),
     readUnits: unitsReader(runtime, io.env),
     localAddresses: io.localAddresses(),
     startCommand: startInDemo(conf),
@@ -89,6 +94,7 @@ export async function withWatches<T>(
     return await task(watches, login)
   } finally {
     await Promise.all([sessions, ...watches].map(one => one.close()))
+    patient?.close()
   }
 }
 

@@ -8,6 +8,7 @@ import type { HostSetup, NameserviceFacts, Unit } from '../../core/facts/facts.t
 import { AnswerCache } from '../answer-cache.ts'
 import {
   directoryOfUnit,
+  listHostsByNameservice,
   listOtherNameNodeHosts,
   nameserviceOfUnit,
   type UnitText,
@@ -17,6 +18,7 @@ export interface HostSetupOptions {
   readonly runtime: Pick<Runtime, 'network'>
   readonly conf: Configuration
   readonly readUnits: ReadUnits
+  readonly hostCache: AnswerCache
   /** The IP addresses of this host. */
   readonly localAddresses: readonly string[]
 }
@@ -103,11 +105,14 @@ export function hostSetupReader(
   const hosts = findLocalHosts(options, members)
   const { conf, readUnits } = options
   const { nameservice } = members
-  const others = Promise.all(
-    listOtherNameNodeHosts(conf, nameservice).map(host => isThisHost(options, host)),
+  const all = () => listHostsByNameservice(conf).flatMap(one => one.hosts)
+  const own = options.hostCache.reuse('localNameNodes', '', () =>
+    keepLocal(options, all()).then(local => new Set(local)),
   )
   return async () => {
-    const count = (await others).filter(Boolean).length + Number('namenode' in (await hosts))
+    const local = await own
+    const others = listOtherNameNodeHosts(conf, nameservice).filter(host => local.has(host))
+    const count = others.length + Number('namenode' in (await hosts))
     const wanted = { conf, nameservice, isHostShared: count > 1 }
     return readHostSetup(readUnits, await hosts, wanted)
   }
@@ -124,6 +129,11 @@ export async function isThisHost(options: HostSetupOptions, host: string): Promi
   return hasLocalAddress(ips, options.localAddresses)
 }
 
+async function keepLocal(options: HostSetupOptions, hosts: readonly string[]): Promise<string[]> {
+  const isLocal = await Promise.all(hosts.map(host => isThisHost(options, host)))
+  return hosts.filter((_, at) => isLocal[at])
+}
+
 /** If several daemons of one kind are local, the one beside this host's own NameNode counts. */
 async function findLocalHosts(options: HostSetupOptions, members: Members): Promise<LocalHosts> {
   const { nameNodes, coordinationServers, journalNodes = [] } = members
@@ -131,8 +141,7 @@ async function findLocalHosts(options: HostSetupOptions, members: Members): Prom
   const ownHost = nameNodes.find(({ id }) => id === ownId)?.host
   const find = async (list: readonly { readonly address: string }[]) => {
     const hosts = list.map(({ address }) => hostOf(address))
-    const isLocal = await Promise.all(hosts.map(host => isThisHost(options, host)))
-    const local = hosts.filter((_, at) => isLocal[at])
+    const local = await keepLocal(options, hosts)
     return local.length === 1 ? local[0] : local.find(host => host === ownHost)
   }
   const [namenode, server, journalnode] = await Promise.all(

@@ -1,5 +1,5 @@
 /** Reads the listening TCP sockets of this host from the kernel's tables. */
-import { DiskError, withFile, type Disk } from '@baton/runtime'
+import { ignoring, DiskError, withFile, type Disk } from '@baton/runtime'
 import { decodeIp, LISTEN, parseTcpTable, TCP_TABLES } from '@baton/runtime/proc/tcp-table'
 import { ANY_IP } from '../../core/status/evidence/evidence.ts'
 import type { Listener } from '../../core/facts/facts.ts'
@@ -16,16 +16,11 @@ export async function readListeners(disk: Disk): Promise<readonly Listener[] | u
 }
 
 async function readTable(disk: Disk, path: string): Promise<string | undefined> {
-  try {
-    // Without a buffer, a long read stops at the size of the file, which is 0 for those in /proc.
-    const bytes = await withFile(disk, path, 'read', file =>
-      file.read(0, TABLE_BYTES_MAX, new Uint8Array(TABLE_BYTES_MAX)),
-    )
-    return new TextDecoder().decode(bytes)
-  } catch (error) {
-    if (error instanceof DiskError) return undefined
-    throw error
-  }
+  // Without a buffer, a long read stops at the size of the file, which is 0 for those in /proc.
+  const bytes = await withFile(disk, path, 'read', file =>
+    file.read(0, TABLE_BYTES_MAX, new Uint8Array(TABLE_BYTES_MAX)),
+  ).catch(ignoring(DiskError))
+  return bytes && new TextDecoder().decode(bytes)
 }
 
 export function parseListeners(table: string): readonly Listener[] | undefined {

@@ -4,6 +4,7 @@ import { asPiped } from '../../../../runtime/test/as-piped.ts'
 import { commandForLog, commandTo } from '../../core/status/advice/commands.ts'
 import { hostSetupReader, unitsReader } from './host-setup.ts'
 import { nameserviceOfUnit } from './other-nameservices.ts'
+import { AnswerCache } from '../answer-cache.ts'
 
 const unit = (name: string, state: string, options = '') =>
   `Id=${name}.service\nLoadState=loaded\nActiveState=${state}\nNRestarts=0\nExecStart={ path=/usr/bin/hdfs ; argv[]=/usr/bin/hdfs ${options} ; }`
@@ -27,6 +28,7 @@ async function viewOfLogs(here: string, sales: string[], units: string[]) {
   const options = {
     runtime,
     conf,
+    hostCache: new AnswerCache(runtime.clock),
     readUnits: unitsReader(runtime, {}),
     localAddresses: [ipOf(here)],
   }

@@ -1,8 +1,13 @@
 /** Tells the NameNodes of several nameservices apart: by their hosts, and by their units. */
 import { dirname } from 'node:path'
 import { addressOf, getNameNodeIds, getNameServiceIds, suffixed } from '@baton/hadoop'
-import { ConfigurationError, type Configuration } from '@baton/hadoop'
-import { haveSameNameNodes } from '../../core/check/name-nodes.ts'
+import {
+  oncePerConfiguration,
+  ownNameServiceIds,
+  ProblemCollector,
+  type Configuration,
+} from '@baton/hadoop'
+import { joinRpcAddresses } from '../../core/check/name-nodes.ts'
 
 export interface UnitText {
   /** The name without `.service`. */
@@ -17,29 +22,27 @@ const ID_OPTION = /(?:^|\s)-D\s*dfs\.nameservice\.id=([^\s$"']+)(?=\s|$)/g
 const DIRECTORY = /(?:HADOOP_CONF_DIR=|\s--conf(?:ig)?\s+)(\/[^\s"']*[^\s"'/])/g
 const NAME_STEMS = ['namenode-', 'namenode@', 'zkfc-', 'zkfc@']
 
-/** Lists the host of each NameNode of this cluster's other nameservices, also of those without HA. */
-export function listOtherNameNodeHosts(conf: Configuration, own: string): readonly string[] {
-  const internal = conf.getTrimmedStrings('dfs.internal.nameservices')
-  const others = (internal.length > 0 ? internal : getNameServiceIds(conf)).filter(
-    id => id !== own && !haveSameNameNodes(conf, id, own),
-  )
-  return others.flatMap(name => {
+/** Lists the hosts of the NameNodes of each nameservice of this cluster, also of those without HA. */
+export const listHostsByNameservice = oncePerConfiguration(conf =>
+  ownNameServiceIds(conf).map(name => {
     const ids = getNameNodeIds(conf, name)
-    return (ids.length > 0 ? ids : ['']).flatMap(id =>
-      readHost(conf, suffixed('dfs.namenode.rpc-address', name, id)),
+    const keys = (ids.length > 0 ? ids : ['']).map(id =>
+      suffixed('dfs.namenode.rpc-address', name, id),
     )
-  })
-}
+    // The status of that nameservice reports an invalid address.
+    const hosts = keys.flatMap(
+      key => new ProblemCollector().read(() => addressOf(conf, key)?.host, undefined) ?? [],
+    )
+    return { name, hosts, addresses: joinRpcAddresses(conf, name) }
+  }),
+)
 
-function readHost(conf: Configuration, key: string): readonly string[] {
-  try {
-    const address = addressOf(conf, key)
-    return address === undefined ? [] : [address.host]
-  } catch (error) {
-    // The status of that nameservice reports the mistake.
-    if (error instanceof ConfigurationError) return []
-    throw error
-  }
+/** Leaves out `own`, and each further name for its NameNodes. */
+export function listOtherNameNodeHosts(conf: Configuration, own: string): readonly string[] {
+  const ofOwn = joinRpcAddresses(conf, own)
+  return listHostsByNameservice(conf)
+    .filter(({ name, addresses }) => name !== own && (ofOwn === '' || addresses !== ofOwn))
+    .flatMap(({ hosts }) => hosts)
 }
 
 /** Returns the directory of the site files, if the unit names one. */

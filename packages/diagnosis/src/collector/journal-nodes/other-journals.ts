@@ -1,7 +1,7 @@
 /** Finds and reads the journals that the host's JournalNode keeps beside those of the status. */
 import { ConfigurationError, getNameNodeIds, webUrl } from '@baton/hadoop'
 import { peersOf, readEditsDirectories, type JournalPeers } from '@baton/journal'
-import { DiskError, formatAddress, maxOf, type Disk } from '@baton/runtime'
+import { ignoring, DiskError, formatAddress, maxOf, type Disk } from '@baton/runtime'
 import { ABANDONED_JOURNALS } from '../../core/known-keys.ts'
 import {
   beanOf,
@@ -32,7 +32,9 @@ export async function findOtherJournals(
   const ids = new Set([
     ...configured.map(({ journalId }) => journalId),
     ...(mayKeepMore ? seats : own).flatMap(({ metrics }) => valueOf(metrics)?.journalIds ?? []),
-    ...(mayKeepMore ? await listStored(tools) : []),
+    ...(mayKeepMore
+      ? ((await listStored(tools).catch(ignoring(DiskError, ConfigurationError))) ?? [])
+      : []),
   ])
   for (const { id } of judged) ids.delete(id)
   const journals = [...ids].map(async id => {
@@ -41,7 +43,10 @@ export async function findOtherJournals(
     const keepers = seats.filter(({ metrics }) => valueOf(metrics)?.journalIds.includes(id) ?? true)
     const addresses = peers?.all.map(formatAddress) ?? keepers.map(({ address }) => address)
     const named = addresses.map(address => ({ address }))
-    const writerUrl = await findWriter(tools, peers?.nameServiceId)
+    // The files of a JournalNode need not name the addresses of the NameNodes.
+    const writerUrl = await findWriter(tools, peers?.nameServiceId).catch(
+      ignoring(ConfigurationError),
+    )
     return readOtherJournal(tools, { id, named, writerUrl, webUrls })
   })
   return { otherJournals: await Promise.all(journals), mayKeepMore }
@@ -100,14 +105,9 @@ async function listConfigured(tools: StopTools): Promise<readonly JournalPeers[]
 /** Lists the journals on this host's disk. If the caller may not, the answer names that limit. */
 async function listStored({ conf, runtime, beside }: StopTools): Promise<readonly string[]> {
   if (beside !== undefined) return []
-  try {
-    const { common, own } = readEditsDirectories(conf)
-    const ids = [common, ...own.values()].map(path => listJournalsIn(runtime.disk, path))
-    return (await Promise.all(ids)).flat()
-  } catch (error) {
-    if (error instanceof DiskError || error instanceof ConfigurationError) return []
-    throw error
-  }
+  const { common, own } = readEditsDirectories(conf)
+  const ids = [common, ...own.values()].map(path => listJournalsIn(runtime.disk, path))
+  return (await Promise.all(ids)).flat()
 }
 
 /** Leaves out an operator's files. A directory that the caller may not enter may be a journal. */
@@ -127,15 +127,9 @@ async function listJournalsIn(disk: Disk, directory: string): Promise<readonly s
 async function findWriter(tools: StopTools, name: string | undefined): Promise<string | undefined> {
   if (name === undefined) return undefined
   const ids = getNameNodeIds(tools.conf, name)
-  try {
-    const urls = (ids.length === 0 ? [''] : ids).map(id => webUrl(tools.conf, name, id))
-    const reports = await Promise.all(urls.map(url => askChannels(tools, url)))
-    const writing = reports.findIndex(({ kind }) => kind === 'answered')
-    const unknown = reports.findIndex(report => !NOT_WRITING.has(causeOf(report)))
-    return urls[writing] ?? urls[unknown]
-  } catch (error) {
-    // The files of a JournalNode need not name the addresses of the NameNodes.
-    if (error instanceof ConfigurationError) return undefined
-    throw error
-  }
+  const urls = (ids.length === 0 ? [''] : ids).map(id => webUrl(tools.conf, name, id))
+  const reports = await Promise.all(urls.map(url => askChannels(tools, url)))
+  const writing = reports.findIndex(({ kind }) => kind === 'answered')
+  const unknown = reports.findIndex(report => !NOT_WRITING.has(causeOf(report)))
+  return urls[writing] ?? urls[unknown]
 }

@@ -1,5 +1,5 @@
 /** Queries a NameNode through HAServiceProtocol and its web port. */
-import type { Checkpoint, WebAccess, WebEndpoint } from '@baton/hadoop'
+import type { WebAccess, WebEndpoint } from '@baton/hadoop'
 import {
   askServiceStatus,
   COMMON_KEYS,
@@ -22,10 +22,18 @@ import {
   revealBlocksFromFuture,
 } from '@baton/hadoop'
 import type { Clock } from '@baton/runtime'
-import type { HaServiceTarget } from '@baton/zkfc'
+import { mayProtectBlocks, type HaServiceTarget } from '@baton/zkfc'
 import { toAnswer, CALL_LIMITS, NotInAnswer } from '../answer-of.ts'
 import { askBean } from '../ask-bean.ts'
-import { causeOf, isBusy, isLate, isRefused } from '../../core/facts/answers.ts'
+import {
+  isActive,
+  isStandby,
+  valueOf,
+  causeOf,
+  isBusy,
+  isLate,
+  isRefused,
+} from '../../core/facts/answers.ts'
 import { ANSWER_WITHIN_MS, type DataNodeFacts, type NameNodeFacts } from '../../core/facts/facts.ts'
 import type { AnswerCache } from '../answer-cache.ts'
 
@@ -102,7 +110,7 @@ export function askIsManual(
   return cache.orLast(`failover at ${url}`, read())
 }
 
-export function askStorage(
+function askStorage(
   { web: access, cache }: NameNodeTools,
   { web: url }: HaServiceTarget,
 ): Promise<Pick<NameNodeFacts, 'failedDirectories' | 'upgradeSinceMs'>> {
@@ -128,32 +136,45 @@ export async function askRollingUpgrade(
   return finalizeTime === 0 ? Number(startTime) : undefined
 }
 
-export function askPendingReportCount(
-  { web, cache }: NameNodeTools,
-  { web: url }: HaServiceTarget,
-): Promise<number | undefined> {
-  const asked = fetchPendingReportCount({ access: web, url })
-  return cache.orLast(`pending reports at ${url}`, asked, count => count === undefined)
+type Asked = Omit<NameNodeFacts, 'fencing'>
+
+/** Asks what matters only in some states of the NameNodes. `recent` may reuse an earlier answer. */
+export async function askDetails(
+  tools: NameNodeTools,
+  recent: WebAccess,
+  target: HaServiceTarget,
+  { node, all }: { readonly node: Asked; readonly all: readonly Asked[] },
+): Promise<Partial<Asked>> {
+  const { clock, cache } = tools
+  const { conf, web: url } = target
+  const web = { access: recent, url }
+  const mayProtect = ({ safeMode, dataNodes }: Asked) =>
+    mayProtectBlocks({ safeMode: valueOf(safeMode), dataNodes })
+  const isCounted = isStandby(node) && all.filter(isActive).every(mayProtect)
+  const isWitness =
+    isActive(node) && valueOf(node.safeMode) === '' && all.some(one => valueOf(one.safeMode))
+  const isFree = node.status.kind === 'answered' && !isBusy(node)
+  const askCheckpoint = () => fetchCheckpoint(web, conf.read(COMMON_KEYS.checkpointPeriodMs), clock)
+  const [pendingReportCount, missingBlockCount, checkpoint, storage] = await Promise.all([
+    isCounted
+      ? cache.orLast(
+          `reports at ${url}`,
+          fetchPendingReportCount(web),
+          count => count === undefined,
+        )
+      : undefined,
+    isWitness
+      ? cache.orLast(`missing at ${url}`, fetchNumber({ access: tools.web, url }, MISSING))
+      : undefined,
+    isFree && isActive(node) && node.lastTxid.kind === 'answered'
+      ? cache.orLast(`checkpoint at ${url}`, askCheckpoint())
+      : undefined,
+    isFree && node.software?.implementation === 'java' ? askStorage(tools, target) : undefined,
+  ])
+  return { ...storage, pendingReportCount, missingBlockCount, checkpoint }
 }
 
-export function askMissingBlockCount(
-  { web, cache }: NameNodeTools,
-  { web: url }: HaServiceTarget,
-): Promise<number | undefined> {
-  const missing = nameNodeAttribute('NameNodeInfo', 'NumberOfMissingBlocks')
-  const asked = fetchNumber({ access: web, url }, missing)
-  return cache.orLast(`missing blocks at ${url}`, asked)
-}
-
-export function askCheckpoint(
-  { web, clock, cache }: NameNodeTools,
-  { conf, web: url }: HaServiceTarget,
-): Promise<Checkpoint | undefined> {
-  const periodMs = conf.read(COMMON_KEYS.checkpointPeriodMs)
-  const asked = fetchCheckpoint({ access: web, url }, periodMs, clock)
-  return cache.orLast(`checkpoint at ${url}`, asked)
-}
-
+const MISSING = nameNodeAttribute('NameNodeInfo', 'NumberOfMissingBlocks')
 const BLOCK_COUNT = nameNodeAttribute('FSNamesystemState', 'BlocksTotal')
 
 /** Queries the contact of each NameNode with the DataNodes. */

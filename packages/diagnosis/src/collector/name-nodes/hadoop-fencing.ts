@@ -1,6 +1,6 @@
 /** Judges the fencing methods for Hadoop's controller, whose `sshfence` is not the system's ssh. */
 import { SSH_KEYS, type Configuration } from '@baton/hadoop'
-import { DiskError, readFile, type Runtime } from '@baton/runtime'
+import { ignoring, DiskError, readFile, type Runtime } from '@baton/runtime'
 import { needsHost, type MethodRehearsal } from '@baton/zkfc'
 import { findHadoopKeyFault, type HadoopKeyFault } from '../../core/facts/hadoop-ssh-keys.ts'
 
@@ -21,16 +21,13 @@ export async function readHadoopKeyFault(
   }
   // A variable such as ${user.home} may name another file for the controller than for this user.
   if (conf.getRaw(SSH_KEYS.keyFiles.key)?.includes('${')) return undefined
-  const read = async (path: string) => {
-    try {
-      const bytes = await readFile(disk, path, KEY_BYTES_MAX)
-      return { path, text: bytes && new TextDecoder().decode(bytes) }
-    } catch (error) {
-      if (error instanceof DiskError) return []
-      throw error
-    }
-  }
-  const files = (await Promise.all(paths.filter(path => path.startsWith('/')).map(read))).flat()
+  const read = (path: string) =>
+    readFile(disk, path, KEY_BYTES_MAX).then(
+      bytes => ({ path, text: bytes && new TextDecoder().decode(bytes) }),
+      ignoring(DiskError),
+    )
+  const found = await Promise.all(paths.filter(path => path.startsWith('/')).map(read))
+  const files = found.filter(file => file !== undefined)
   const fault = findHadoopKeyFault(files)
   if (fault?.kind !== 'needsSha1') return fault
   if (files.length < paths.length) return undefined

@@ -2,7 +2,7 @@
  * Finds the last active NameNode and the start of the outage, from the controllers' reports and
  * events and from this host's state files.
  */
-import { DiskError, maxOf, type Runtime } from '@baton/runtime'
+import { ignoring, DiskError, maxOf, type Runtime } from '@baton/runtime'
 import {
   findOutageStart,
   holderOf,
@@ -82,9 +82,11 @@ async function readNewestEvents(
   const isOurs = ({ nameserviceId }: ControllerEvent): boolean => nameserviceId === nameservice
   const readEnds = async (bytesMax: number) => {
     const found = await Promise.all(
-      directories.map(path => readRoleEvents(disk, path, bytesMax).catch(notReadable)),
+      directories.map(path => readRoleEvents(disk, path, bytesMax).catch(ignoring(DiskError))),
     )
-    const files = found.flat().filter(({ events }) => events.length === 0 || events.some(isOurs))
+    const files = found
+      .flatMap(one => one ?? [])
+      .filter(({ events }) => events.length === 0 || events.some(isOurs))
     const all = mergeEvents([...files.map(({ events }) => events), fetched])
     return { events: all.filter(isOurs), unreadUntil: findUnreadUntil(files) }
   }
@@ -250,9 +252,4 @@ function findEndOfWatch(
     sinceMs = event.state === 'connected' ? event.at : Infinity
   }
   return lastMs - sinceMs > outlivesMs ? lastMs : untilMs
-}
-
-function notReadable(error: unknown): readonly EventFileEnd[] {
-  if (error instanceof DiskError) return []
-  throw error
 }

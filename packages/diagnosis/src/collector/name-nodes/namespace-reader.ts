@@ -1,6 +1,6 @@
 /** Finds out which namespace each NameNode has. */
 import { ConfigurationError, fetchText, nameNodeAttribute, NamenodeProtocol } from '@baton/hadoop'
-import { DiskError, readFile, type Disk } from '@baton/runtime'
+import { ignoring, DiskError, readFile, type Disk } from '@baton/runtime'
 import type { HaServiceTarget } from '@baton/zkfc'
 import { listStorages } from '../../core/check/storage-rules.ts'
 import { isActive, isBusy, isRefused, valueOf } from '../../core/facts/answers.ts'
@@ -36,7 +36,9 @@ export class NamespaceReader {
       cache.forget('namespace', key => key === id)
       cache.forget('namespaceId', key => key === id)
     }
-    if (isRefused(status)) return this.#readVersionFile()
+    // Only the NameNode's user may read its files, and `baton check` reports a wrong key.
+    if (isRefused(status))
+      return this.#readVersionFile().catch(ignoring(DiskError, ConfigurationError))
     if (status.kind !== 'answered') return undefined
     this.#hasAnswered = true
     if (lastTxid.kind !== 'answered') return undefined
@@ -77,21 +79,15 @@ export class NamespaceReader {
   async #readVersionFile(): Promise<Namespace | undefined> {
     if (this.#disk === undefined) return undefined
     const { conf, ref } = this.#target
-    try {
-      const [directory] = listStorages(conf, [ref], [])[0]?.used ?? []
-      if (directory === undefined) return undefined
-      const file = `${directory}/current/VERSION`
-      const text = new TextDecoder().decode(await readFile(this.#disk, file, VERSION_BYTES_MAX))
-      const [clusterId, namespaceId, blockPoolId] = ['clusterID', 'namespaceID', 'blockpoolID'].map(
-        name => new RegExp(`^${name}=(\\S+)`, 'm').exec(text)?.[1],
-      )
-      if (clusterId === undefined || namespaceId === undefined) return undefined
-      return { clusterId, namespaceId: Number(namespaceId), blockPoolId, file }
-    } catch (error) {
-      // Only the NameNode's user may read its files, and `baton check` reports a wrong key.
-      if (error instanceof DiskError || error instanceof ConfigurationError) return undefined
-      throw error
-    }
+    const [directory] = listStorages(conf, [ref], [])[0]?.used ?? []
+    if (directory === undefined) return undefined
+    const file = `${directory}/current/VERSION`
+    const text = new TextDecoder().decode(await readFile(this.#disk, file, VERSION_BYTES_MAX))
+    const [clusterId, namespaceId, blockPoolId] = ['clusterID', 'namespaceID', 'blockpoolID'].map(
+      name => new RegExp(`^${name}=(\\S+)`, 'm').exec(text)?.[1],
+    )
+    if (clusterId === undefined || namespaceId === undefined) return undefined
+    return { clusterId, namespaceId: Number(namespaceId), blockPoolId, file }
   }
 }
 

@@ -129,7 +129,6 @@ async function findDifferences(
   const all = disagree(lists)
   const awaited = all.filter(({ kind }) => mayLack && kind === 'dataNodes')
   if (awaited.length > 0) {
-    // The folders that `baton init` 0.6.0 has written wait while they find this text.
     const text = `it is starting or busy, and does not hear these DataNodes now: ${listDataNodes(awaited)}`
     found.push({ kind: 'other', text, isPending: true })
   }

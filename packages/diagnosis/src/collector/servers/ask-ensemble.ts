@@ -1,14 +1,14 @@
 /** Reads the membership of an ensemble from `/zookeeper/config`, and the state of each server. */
 import { DEFAULT_PORT, ZooKeeperError, type ZooKeeper } from '@baton/client'
-import { formatAddress, parseAddress, type Address } from '@baton/runtime'
+import { ignoring, formatAddress, parseAddress, type Address } from '@baton/runtime'
 import { CommandFailure } from '@baton/runtime/command-errors'
 import { isWildcard, readQuorumRule, type QuorumServer } from '@baton/server/membership'
 import { problemOf } from '../../core/ensemble.ts'
 import { guessClientAddress, SIDS_IN_SESSIONS } from '../../core/status/evidence/server-lists.ts'
-import type { ListedServer, Membership } from '../../core/facts/facts.ts'
+import type { ListedServer, Membership, OwnConfig } from '../../core/facts/facts.ts'
 import { AnswerCache } from '../answer-cache.ts'
 import { silent } from '../answer-of.ts'
-import { askCoordinationServer, askRunningList, SRVR_FORBIDDEN } from './ask-coordination-server.ts'
+import { askCoordinationServer, SRVR_FORBIDDEN } from './ask-coordination-server.ts'
 import { findDifferingTrees } from './compare-trees.ts'
 import { orError } from './or-error.ts'
 import {
@@ -18,8 +18,10 @@ import {
   type ServerAccess,
 } from './member-sessions.ts'
 import { compareLeaders, readZxidAfterSync, type ReadZxid, type Relation } from './same-leader.ts'
-import { modeOf, zxidOf } from '../../core/facts/answers.ts'
-import { findLeaderWithoutClients, isLeader, isServing } from '../../core/standing/server.ts'
+import { zxidOf } from '../../core/facts/answers.ts'
+import { findLeaderWithoutClients, isServing } from '../../core/standing/server.ts'
+import { chooseConfig } from '../../core/status/evidence/leader-list.ts'
+import { confirmList } from './server-sessions.ts'
 
 const PAUSES_MS = [2, 8, 40, 150]
 const NO_ADDRESS = {
@@ -41,15 +43,10 @@ export function askEnsemble(
     const wereInStep =
       sessions.isEmpty &&
       found.members.filter(isServing).every(one => zxidOf(one) === zk.lastZxidSeen)
-    // The sessions begin together, so that the ensemble can commit them with one write to its disks.
-    const [leaders] = await Promise.all([
-      readLeadersList(access, sessions, found, zk.server),
-      askInSessions(sessions, found.members),
-    ])
-    const { list, members } =
-      leaders === undefined || leaders === found.list.text
-        ? found
-        : await askMembers(access, sessions, leaders)
+    const leaders = await readLeadersList(access, await askInSessions(sessions, found.members))
+    const { list, members } = ['', config, found.list.text].includes(leaders)
+      ? found
+      : await askMembers(access, sessions, leaders)
     const needsWrite = !wereInStep || members !== found.members
     const checked = await checkIdentities(access, sessions, zk, { members, needsWrite })
     return { list, members: await compareTrees(access, sessions, checked) }
@@ -105,7 +102,7 @@ async function askMembers(
   }
   const servers = [...list.servers.values()].sort((one, other) => one.sid - other.sid)
   const addresses = await findClientAddresses(servers, access.named, address =>
-    readConfigFrom(sessions, formatAddress(address)),
+    sessions.ask(formatAddress(address)).catch(ignoring(ZooKeeperError)),
   )
   // If the user has named all servers, one that was not found at any of those addresses is down.
   const areAllNamed = access.named.length >= servers.length
@@ -119,33 +116,17 @@ async function askMembers(
   return { list, members: members.map(mark) }
 }
 
-/**
- * During a rolling restart the servers may report different memberships, so the leader's is
- * preferred. Returns undefined if the server `asked` is the best source. Apache's leader may show an
- * old membership in its znode: see `core/status/evidence/leader-list.ts`.
- */
+/** During a rolling restart the servers may report different memberships, so the leader's counts. */
 async function readLeadersList(
   { runtime }: ServerAccess,
-  sessions: MemberSessions,
-  { list, members }: Membership,
-  asked: string | undefined,
-): Promise<string | undefined> {
-  const leader = members.find(isLeader)
-  if (leader === undefined || leader.leadsWithoutClients) return undefined
-  const mayBeOld = leader.software?.implementation === 'java' && list.version === 0
-  const running = mayBeOld ? await askRunningList(runtime, parseAddress(leader.address)) : undefined
-  if (running !== undefined) return running
-  const follower = mayBeOld ? members.find(one => modeOf(one) === 'follower') : undefined
-  const { address } = follower ?? leader
-  return address === asked ? undefined : (await readConfigFrom(sessions, address))?.config
-}
-
-async function readConfigFrom(
-  sessions: MemberSessions,
-  address: string,
-): Promise<Pick<OwnAnswer, 'sid' | 'config'> | undefined> {
-  const own = await orError(sessions.ask(address))
-  return own instanceof ZooKeeperError ? undefined : own
+  visits: readonly Visit[],
+): Promise<string> {
+  const told = visits.map(async ({ member, own: value }) =>
+    value instanceof ZooKeeperError
+      ? member
+      : { ...member, own: await confirmList(runtime, member, { kind: 'answered', value }) },
+  )
+  return chooseConfig(await Promise.all(told))
 }
 
 async function withSessions<T>(
@@ -252,7 +233,7 @@ async function compareTrees(
 export async function findClientAddresses(
   servers: readonly QuorumServer[],
   named: readonly Address[],
-  ask: (address: Address) => ReturnType<typeof readConfigFrom>,
+  ask: (address: Address) => Promise<OwnConfig | undefined>,
 ): Promise<ReadonlyMap<number, Address>> {
   const [{ port } = { port: DEFAULT_PORT }] = named
   const guess = (server: QuorumServer): Address | undefined => {

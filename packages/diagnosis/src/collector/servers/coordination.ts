@@ -35,7 +35,6 @@ type CoordinationFacts = Pick<
   NameserviceFacts,
   | 'election'
   | 'coordinationServers'
-  | 'chroot'
   | 'differingFiles'
   | 'ensemble'
   | 'lists'
@@ -48,7 +47,6 @@ const FOREIGN = silent('a server of another ensemble answers at its address')
 /** Access to the coordination service that the controllers use. */
 export interface Coordination {
   readonly servers: readonly Address[]
-  readonly chroot: string
   readonly tls?: TlsSource | undefined
   readonly misconfigured?: string
   readonly deleteBreadcrumbCommand?: string
@@ -88,7 +86,7 @@ export async function openCoordination(
     const quorum = parseConnectString(config.quorum)
     const names = new SharedNames(runtime, quorum.servers)
     return {
-      ...quorum,
+      servers: quorum.servers,
       names,
       deleteBreadcrumbCommand: isSecured
         ? zkfcCmd('baton', '-formatZK -force')
@@ -114,7 +112,6 @@ export async function openCoordination(
     const notAsked = { kind: 'withheld', why: 'it was not asked' } as const
     return {
       servers: [],
-      chroot: '',
       names: new SharedNames(runtime, []),
       misconfigured: error.message,
       askElection: async () => notAsked,
@@ -129,7 +126,7 @@ export async function askCoordination(
   cache: AnswerCache,
 ): Promise<CoordinationFacts> {
   if (coordination === undefined) return { election: undefined, coordinationServers: [] }
-  const { servers, chroot, tls, askElection, askConfig, sessions, names } = coordination
+  const { servers, tls, askElection, askConfig, sessions, names } = coordination
   const secured = withTls(names.runtime, tls)
   const askAgain = (server: Address) => askCoordinationServer(secured, server)
   const states = new Map<string, Promise<CoordinationServerFacts>>()
@@ -215,6 +212,5 @@ export async function askCoordination(
     differingFiles:
       isComparable && !isSame ? [{ part: 'server', party: 'files', name: '', addresses }] : [],
     ensemble,
-    chroot,
   }
 }

@@ -95,3 +95,13 @@ test.each([
     expect(groupLists(lists).size).toBe(listCount)
   },
 )
+
+test("an observer that only the leader's list names is a member, if its line has a client port", async () => {
+  const config = `${lines('h1 h2 h3?')};2181`
+  const running = {
+    h1: serving(1, config, 'leader'),
+    h2: serving(2, config),
+    h3: serving(3, config, 'observer'),
+  }
+  expect(hostsOf((await find('h1 h2', config, running)).members)).toBe('h1 h2 h3')
+})

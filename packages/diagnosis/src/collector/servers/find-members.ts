@@ -1,6 +1,6 @@
 /** Finds the members of an ensemble, starting from the servers that a client's list names. */
 import { formatAddress, type Address, type Runtime } from '@baton/runtime'
-import { isWildcard, readQuorumRule } from '@baton/server/membership'
+import { isWildcard, readQuorumRule, type QuorumServer } from '@baton/server/membership'
 import { isUnresolved, portOf } from '../../core/facts/answers.ts'
 import type { CoordinationServerFacts } from '../../core/facts/facts.ts'
 import type { MemberList, Places } from '../../core/facts/member-list.ts'
@@ -14,7 +14,6 @@ import {
   isSameServer,
   listServerLists,
   placeServer,
-  votersIn,
 } from '../../core/status/evidence/server-lists.ts'
 import { locate } from '../hosts/shared-hosts.ts'
 
@@ -38,7 +37,7 @@ export async function findMembers(
   config: string,
   ask: Ask,
 ): Promise<Members> {
-  const found = await addVoters(runtime, asked, config, ask)
+  const found = await addListed(runtime, asked, config, ask)
   const places = await locateServers(runtime, found, config)
   const seats = findLeadersList(listServerLists(found, config, places))?.addresses ?? []
   const leader = findLeaderWithoutClients(
@@ -56,21 +55,21 @@ export async function findMembers(
   return { lists, members: being('member'), outsiders: being('outsider') }
 }
 
-/** Asks the voters that only the servers' lists name. */
-async function addVoters(
+/** Asks the servers that only the servers' lists name. An observer needs a client port in its line. */
+async function addListed(
   runtime: Runtime,
   asked: Servers,
   config: string,
   ask: Ask,
 ): Promise<Servers> {
   const places = await locateServers(runtime, asked, config)
-  const voters = listConfigs(asked, config).flatMap(one => votersIn(one))
+  const lines = listLines(asked, config).filter(line => !line.observer || line.clientAddress)
   const isAsked = (address: string): boolean => asked.some(one => one.address === address)
   // One name may stand for all servers, in the DNS or at a load balancer.
-  const named = asked.length === 1 && voters.length > 1 ? [] : asked
-  const guesses = voters
-    .filter(voter => findVoter(voter, named, places) === undefined)
-    .map(voter => guessClientAddress(voter, portOf(asked[0]?.address ?? '')))
+  const named = asked.length === 1 && lines.length > 1 ? [] : asked
+  const guesses = lines
+    .filter(line => findVoter(line, named, places) === undefined)
+    .map(line => guessClientAddress(line, portOf(asked[0]?.address ?? '')))
     .filter(guess => !isWildcard(guess.host) && !isAsked(formatAddress(guess)))
   const distinct = new Map(guesses.map(guess => [formatAddress(guess), guess]))
   const answers = (await Promise.all([...distinct.values()].map(ask))).filter(
@@ -91,14 +90,16 @@ async function addVoters(
   return named.length === 0 ? [...further, ...asked] : [...withAliases, ...further]
 }
 
-function listConfigs(servers: Servers, config: string): readonly string[] {
-  return [...new Set([config, ...servers.flatMap(server => configOf(server) ?? [])])]
+function listLines(servers: Servers, config: string): readonly QuorumServer[] {
+  const configs = new Set([config, ...servers.flatMap(server => configOf(server) ?? [])])
+  return [...configs].flatMap(one => [...(readQuorumRule(one)?.servers.values() ?? [])])
 }
 
 function locateServers(runtime: Runtime, servers: Servers, config: string): Promise<Places> {
-  const inLines = listConfigs(servers, config)
-    .flatMap(one => [...(readQuorumRule(one)?.servers.values() ?? [])])
-    .flatMap(line => [line.quorumAddress, guessClientAddress(line, 0)])
+  const inLines = listLines(servers, config).flatMap(line => [
+    line.quorumAddress,
+    guessClientAddress(line, 0),
+  ])
   const addresses = [...servers.map(({ address }) => address), ...inLines.map(formatAddress)]
   return locate({ runtime, localAddresses: [] }, addresses)
 }

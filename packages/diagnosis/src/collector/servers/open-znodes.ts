@@ -1,13 +1,15 @@
 /** Reads the ACLs of the election's znodes for `baton check`. */
 import { Perms, ZooKeeper, ZooKeeperError, type ACL } from '@baton/client'
 import { ConfigurationError, type Configuration, type InitiatorCredential } from '@baton/hadoop'
-import type { Runtime } from '@baton/runtime'
+import { ignoring, type Runtime } from '@baton/runtime'
 import { withTicketLogin, zooKeeperAccess, type ZkfcConfig } from '@baton/zkfc'
 import type { OpenZnode } from '../../core/check/facts.ts'
 import { nameNodesOf } from '../../core/check/name-nodes.ts'
 import { readElectionConfig } from './election-config.ts'
 
 const LIMIT = { timeoutMs: 2_000 }
+/** The status reports a missing, protected or unreachable znode. */
+const unlessOfServer = ignoring(ZooKeeperError)
 
 export async function askForOpenZnodes(
   runtime: Runtime,
@@ -16,10 +18,10 @@ export async function askForOpenZnodes(
 ): Promise<readonly OpenZnode[]> {
   const views = new Map(nameNodesOf(conf).map(node => [node.nameserviceId, node.conf]))
   const found = [...views].map(async ([nameservice, own]) => {
-    const config = await readElectionConfig(own, nameservice, runtime).catch((error: unknown) => {
-      // This host may lack the files of another nameservice, which the status reports.
-      if (!(error instanceof ConfigurationError)) throw error
-    })
+    // This host may lack the files of another nameservice, which the status reports.
+    const config = await readElectionConfig(own, nameservice, runtime).catch(
+      ignoring(ConfigurationError),
+    )
     return config ? findOpenZnodes(runtime, withTicketLogin(config, credential)) : []
   })
   return (await Promise.all(found)).flat()
@@ -51,9 +53,4 @@ async function findOpenZnodes(runtime: Runtime, config: ZkfcConfig): Promise<Ope
 
 function isOpen(acl: readonly ACL[]): boolean {
   return acl.some(({ id, perms }) => id.scheme === 'world' && (perms & ~Perms.read) !== 0)
-}
-
-/** The status reports a missing, protected or unreachable znode. */
-function unlessOfServer(error: unknown): undefined {
-  if (!(error instanceof ZooKeeperError)) throw error
 }

@@ -1,6 +1,12 @@
 /** Asks the coordination service for what `baton check` compares with the configuration files. */
 import { askWord, ZooKeeper, ZooKeeperError } from '@baton/client'
-import { formatAddress, parentDirectory, type Address, type Runtime } from '@baton/runtime'
+import {
+  ignoring,
+  formatAddress,
+  parentDirectory,
+  type Address,
+  type Runtime,
+} from '@baton/runtime'
 import { zooKeeperAccess, type ZkfcConfig } from '@baton/zkfc'
 import type { RunningServer } from '../../core/check/facts.ts'
 import { ANSWER_WITHIN_MS } from '../../core/facts/facts.ts'
@@ -32,11 +38,9 @@ export async function listFormattedNameservices(
   const zookeeper = new ZooKeeper({ runtime, ...zooKeeperAccess(config) })
   try {
     const above = parentDirectory(config.parentPath)
-    return (await zookeeper.getChildren(above, { timeoutMs: ANSWER_WITHIN_MS })).children
-  } catch (error) {
+    const listed = zookeeper.getChildren(above, { timeoutMs: ANSWER_WITHIN_MS })
     // The status reports a missing, protected or unreachable znode.
-    if (error instanceof ZooKeeperError) return undefined
-    throw error
+    return (await listed.catch(ignoring(ZooKeeperError)))?.children
   } finally {
     await zookeeper.close()
   }

@@ -3,9 +3,8 @@ import { getNameNodeIds, getNameServiceIds, suffixed, type Configuration } from 
 import { batonCmdOnOne } from '@baton/hadoop/cluster-commands'
 import type { Found } from './findings.ts'
 import { about, findFilesThatSet, nameservicesOf } from './name-nodes.ts'
+import { DEFAULT_FS, PROVIDER } from './default-file-system.ts'
 
-const DEFAULT_FS = 'fs.defaultFS'
-const PROVIDER = 'dfs.client.failover.proxy.provider'
 const RPC_ADDRESS = 'dfs.namenode.rpc-address'
 const USUAL_PORT = '8020'
 const USUAL_PROVIDER = 'org.apache.hadoop.hdfs.server.namenode.ha.ConfiguredFailoverProxyProvider'

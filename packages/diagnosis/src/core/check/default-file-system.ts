@@ -5,8 +5,8 @@ import type { Found } from './findings.ts'
 import { HOST_NAME_RULE, isJavaHostName } from './java-host-names.ts'
 import { about, findFilesThatSet, isSet, nameservicesOf } from './name-nodes.ts'
 
-const DEFAULT_FS = 'fs.defaultFS'
-const PROVIDER = 'dfs.client.failover.proxy.provider'
+export const DEFAULT_FS = 'fs.defaultFS'
+export const PROVIDER = 'dfs.client.failover.proxy.provider'
 const PROVIDERS = [
   'ConfiguredFailoverProxyProvider',
   'IPFailoverProxyProvider',

@@ -19,7 +19,7 @@ export interface ThisHost {
   readonly hosts: readonly HostFacts[]
 }
 
-function listPlaces(conf: Configuration, nameNodes = nameNodesOf(conf)) {
+export function listPlaces(conf: Configuration, nameNodes = nameNodesOf(conf)) {
   return nameNodes.flatMap(({ nameserviceId, namenodeId: id, conf: own }) => {
     const key = suffixed('dfs.namenode.rpc-address', nameserviceId, id)
     const host = addressOf(conf, key)?.host

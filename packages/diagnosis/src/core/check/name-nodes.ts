@@ -6,7 +6,7 @@ import {
   CONTROLLER_KEYS,
   effectiveKey,
   getNameNodeIds,
-  getNameServiceIds,
+  ownNameServiceIds,
   oncePerConfiguration,
   promoteKeys,
   suffixed,
@@ -20,12 +20,8 @@ export interface NameNode extends Identity {
 }
 
 const byNameservice = oncePerConfiguration(conf => {
-  // If `dfs.internal.nameservices` is set, it lists the nameservices of this cluster. All other
-  // nameservices belong to remote clusters and are skipped.
-  const own = new Set(conf.getTrimmedStrings('dfs.internal.nameservices'))
   const found = new Map<string, readonly NameNode[]>()
-  for (const nameserviceId of getNameServiceIds(conf)) {
-    if (own.size > 0 && !own.has(nameserviceId)) continue
+  for (const nameserviceId of ownNameServiceIds(conf)) {
     const nodes = getNameNodeIds(conf, nameserviceId).map(namenodeId => ({
       nameserviceId,
       namenodeId,

@@ -51,10 +51,8 @@ test.each([
   [NOTIFY, '@/etc/baton/notify'],
   ['ha.zookeeper.auth', '@/etc/baton/auth'],
   ['ha.zookeeper.auth', 'digest:hdfs:${env.PW}'],
-  [METHODS, 'shell(ipmitool -P "$(cat /etc/bmc)" power off)'],
-  [METHODS, 'shell(ipmitool -p 623 -f /etc/bmc power off)'],
-  [METHODS, 'shell(/opt/off --password-file=/etc/bmc --password $BMC)'],
-  [METHODS, 'shell(/opt/fence_nn.sh -p 8020; ssh -p 2222 root@$target_host halt)'],
+  [METHODS, 'sshfence(hdfs:2222)\n  shell(/opt/off.sh)\n  sshfence'],
+  [METHODS, 'shell(/bin/true, baton fence agent --timeout 90)'],
   ['my.service.password', 'Pw-77'],
   ['hadoop.registry.client.auth', 'kerberos'],
 ])('%s = %s publishes no password', async (key, value) => {
@@ -66,6 +64,12 @@ test.each([
   [`${NOTIFY}.sales`, '/opt/page ops Pw-77'],
   [REDIS, 'redis://ops:${env.PW}@redis.example.com'],
   [CHECKS, 'shell(/opt/off) => /opt/status Pw-77'],
+  [METHODS, 'sshfence\nshell(/opt/off ops Pw-77)'],
+  [METHODS, 'shell(BMC=Pw-77 /opt/off)'],
+  [METHODS, 'shell(ipmitool -P "$(cat /etc/bmc)" power off)'],
+  [METHODS, 'shell(ipmitool -p 623 -f /etc/bmc power off)'],
+  [METHODS, 'shell(/opt/off --password-file=/etc/bmc --password $BMC)'],
+  [METHODS, 'shell(/opt/fence_nn.sh -p 8020; ssh -p 2222 root@$target_host halt)'],
 ])('%s = %s is not called safe, although no pattern matches', async (key, value) => {
   const found = await check({ [key]: value })
   expect(found).toMatchObject([{ severity: 'notice', key }])

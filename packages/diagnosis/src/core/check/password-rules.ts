@@ -1,14 +1,11 @@
 /** Finds passwords in the site files, which a NameNode serves to its visitors at `/conf`. */
-import { redactedKeys, secretKeys, SENSITIVE, type Configuration } from '@baton/hadoop'
-import { REDIS_URL } from '@baton/notifications/settings'
-import { FENCING_METHODS_KEY, SHELL_CHECKS } from '@baton/zkfc'
-import { NOTIFY } from '../known-keys.ts'
+import { redactedKeys, secretKeys, SENSITIVE, takesFile, type Configuration } from '@baton/hadoop'
+import { FENCING_METHODS_KEY } from '@baton/zkfc'
 import type { Site } from './facts.ts'
 import type { Found, Rule } from './findings.ts'
 import { about } from './name-nodes.ts'
 
 const ZOOKEEPER_AUTH = /^(?:ha|hadoop)\.(?:zookeeper|zk)\.auth(?:\.|$)/
-const INDIRECT_KEYS = [NOTIFY.key, REDIS_URL.key, SHELL_CHECKS.key]
 /** Other secret keys, such as an access key, may hold only a name. */
 const PASSWORD_KEY = /password$|secret$/i
 /** A switch, a variable or an empty value is no password. */
@@ -24,6 +21,10 @@ const SETTING_OF_A_SECRET =
 const SHOWN = 'the NameNodes show it at /conf to everybody who reaches their web port'
 const CHANGE_PASSWORD =
   'Then change the password, as "Passwords" in deploy/manual/security.md describes'
+
+const PROGRAM = String.raw`[\w./:@+-]+(?: fence agent(?: --(?:file|timeout) [\w./-]+)*)?`
+/** A fencing method that names only programs or an ssh account has no room for a password. */
+const BARE_METHOD = new RegExp(String.raw`^\s*(?:[\w.]+(?:\(${PROGRAM}(?:, *${PROGRAM})?\)\s*)?)?$`)
 
 /** Matches the start of a value that is written out, and does not come from a variable or a file. */
 const LITERAL = /["']?[^\s"'$`/)-]/.source
@@ -75,12 +76,14 @@ export const PASSWORD_RULES: readonly Rule<Site>[] = [
   },
 ]
 
-/** Lists Baton's own keys that can carry a password, if their values are not in files of their own. */
+/** Lists the keys whose value is a command or a URL that is written out, and so can carry a password. */
 export function listWrittenOut(conf: Configuration): readonly string[] {
-  return [...conf.keys()].filter(
-    key =>
-      INDIRECT_KEYS.some(name => isKey(key, name)) && /^[^@]/.test(conf.getRaw(key)?.trim() ?? ''),
-  )
+  return [...conf.keys()].filter(key => {
+    const value = conf.getRaw(key)?.trim() ?? ''
+    return isFencing(key)
+      ? !value.split('\n').every(line => BARE_METHOD.test(line))
+      : takesFile(key) && !ZOOKEEPER_AUTH.test(key) && /^[^@]/.test(value)
+  })
 }
 
 function listPublished(conf: Configuration, keys: readonly string[]): readonly string[] {
@@ -105,16 +108,11 @@ function isCertain(key: string): boolean {
 
 /** True if the value is a command or a URL, which need not have a password. */
 function isText(key: string): boolean {
-  return takesFile(key) || isKey(key, FENCING_METHODS_KEY)
+  return takesFile(key) || isFencing(key)
 }
 
-/** True if the key takes `@FILE` in place of its value. */
-export function takesFile(key: string): boolean {
-  return ZOOKEEPER_AUTH.test(key) || INDIRECT_KEYS.some(name => isKey(key, name))
-}
-
-function isKey(key: string, name: string): boolean {
-  return key === name || key.startsWith(`${name}.`)
+function isFencing(key: string): boolean {
+  return `${key}.`.startsWith(`${FENCING_METHODS_KEY}.`)
 }
 
 function isInSiteFile(conf: Configuration, key: string): boolean {
@@ -152,7 +150,7 @@ export function adviseMove(key: string): string {
   if (takesFile(key)) {
     return "move the whole value into a file that only the controllers' user may read (mode 600), and set the key to @/path/file"
   }
-  if (isKey(key, FENCING_METHODS_KEY)) {
+  if (isFencing(key)) {
     return "move the command into a script that only the controllers' user may read (mode 700), and write shell(/path/script)"
   }
   return `add a pattern for this key to ${SENSITIVE}, whose value replaces Hadoop's default list, and restart the NameNodes`

@@ -1,10 +1,10 @@
 /** Checks the permissions of the keys, passwords and controller state on this host. */
+import { takesFile } from '@baton/hadoop'
 import { batonCmdOnOne } from '@baton/hadoop/cluster-commands'
 import { FENCING_METHODS_KEY } from '@baton/zkfc'
 import { cmd } from '@baton/runtime'
 import type { SensitiveFile } from './facts.ts'
 import type { Rule } from './findings.ts'
-import { takesFile } from './password-rules.ts'
 
 export const AUTH_KEY = 'ha.zookeeper.auth'
 export const STATE_KEY = 'baton.zkfc.state-dir'

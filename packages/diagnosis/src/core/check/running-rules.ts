@@ -8,7 +8,9 @@ import { HOST_RULES, IDENTITY_RULE_NAMES } from '../rule-names.ts'
 import { hostOf } from '../facts/answers.ts'
 import { locate, toSubject } from '../status/evidence/daemons.ts'
 import type { Finding as StatusFinding } from '../status/rules/index.ts'
-import type { StatusJson } from '../status/verdict/status.ts'
+import type { QuorumPart } from '../facts/member-list.ts'
+import { NOUNS } from '../spare-text/words.ts'
+import type { NameNodeStatus, StatusJson } from '../status/verdict/status.ts'
 import { haveSameSubjects, isAbout, named, type Subject } from '../subjects.ts'
 import type { Running, Server } from './facts.ts'
 import { applyRules, type Finding, type Found, type Rule } from './findings.ts'
@@ -262,65 +264,39 @@ function portKey(conf: Running['site']['conf'], nameservice: string, id: string)
   return conf.has(service) ? service : suffixed('dfs.namenode.rpc-address', nameservice, id)
 }
 
-interface Daemon {
+interface Daemon extends Pick<NameNodeStatus, 'address' | 'silence' | 'isRefusing' | 'isDenied'> {
   readonly key: string
-  readonly address: string
   readonly what: string
   readonly subject: Subject
-  readonly silence: string | undefined
-  readonly isRefusing?: true | undefined
-  readonly isDenied?: true | undefined
 }
 
 function listDaemons(conf: Running['site']['conf'], status: StatusJson): readonly Daemon[] {
   const { nameservice, nameNodes, coordinationServers, journalNodes } = status
+  const ofNameNodes = nameNodes.flatMap((node): readonly Daemon[] => {
+    const { id, controller } = node
+    const subject = toSubject(status, { kind: 'namenode', id })
+    const own = { ...node, key: portKey(conf, nameservice, id), what: `NameNode ${id}`, subject }
+    if (controller === null) return [own]
+    const ofController = {
+      key: effectiveKey(conf, 'dfs.ha.zkfc.port', nameservice, id),
+      address: controller.address,
+      what: `the controller of ${id}`,
+      subject: toSubject(status, { kind: 'zkfc', id }),
+      ...(!controller.isAlive && { silence: 'no answer' }),
+    }
+    return [own, ofController]
+  })
+  const toMember =
+    (kind: QuorumPart, key: string) =>
+    (one: Pick<Daemon, 'address'>): Daemon => {
+      const subject = toSubject(status, { kind, id: one.address })
+      return { ...one, key, what: `this ${NOUNS[kind]}`, subject }
+    }
+  const editsKey = effectiveKey(conf, 'dfs.namenode.shared.edits.dir', nameservice)
   return [
-    ...nameNodes.flatMap(
-      ({ id, address, silence, isRefusing, isDenied, controller }): readonly Daemon[] => [
-        {
-          key: portKey(conf, nameservice, id),
-          address,
-          what: `NameNode ${id}`,
-          subject: toSubject(status, { kind: 'namenode', id }),
-          silence,
-          isRefusing,
-          isDenied,
-        },
-        ...(controller === null
-          ? []
-          : [
-              {
-                key: effectiveKey(conf, 'dfs.ha.zkfc.port', nameservice, id),
-                address: controller.address,
-                what: `the controller of ${id}`,
-                subject: toSubject(status, { kind: 'zkfc', id }),
-                silence: controller.isAlive ? undefined : 'no answer',
-              },
-            ]),
-      ],
-    ),
-    ...coordinationServers.map(({ address, silence, isRefusing }) => {
-      return {
-        key: QUORUM,
-        address,
-        what: 'this coordination server',
-        subject: toSubject(status, { kind: 'server', id: address }),
-        silence,
-        isRefusing,
-      }
-    }),
-    ...journalNodes.map(({ address, silence, isRefusing, isDenied }) => {
-      const key = effectiveKey(conf, 'dfs.namenode.shared.edits.dir', nameservice)
-      return {
-        key,
-        address,
-        what: 'this JournalNode',
-        subject: toSubject(status, { kind: 'journalnode', id: address }),
-        silence,
-        isRefusing,
-        isDenied,
-      }
-    }),
+    ...ofNameNodes,
+    ...coordinationServers.map(toMember('server', QUORUM)),
+    ...journalNodes.map(toMember('journalnode', editsKey)),
   ]
 }
 

@@ -51,6 +51,7 @@ import {
   nameservicesOf,
   type NameNode,
 } from './name-nodes.ts'
+import { listPlaces } from './identity-rules.ts'
 
 const RPC_ADDRESS = 'dfs.namenode.rpc-address'
 const QUORUM = 'ha.zookeeper.quorum'
@@ -156,12 +157,8 @@ export const SITE_RULES: readonly Rule<Site>[] = [
     name: 'loopback',
     severity: 'error',
     find: ({ conf }) => {
-      const nodes = nameNodesOf(conf).flatMap(({ nameserviceId, namenodeId }) => {
-        const key = suffixed(RPC_ADDRESS, nameserviceId, namenodeId)
-        const address = addressOf(conf, key)
-        return address === undefined ? [] : [{ key, host: address.host }]
-      })
-      const local = nodes.filter(({ host }) => isLocal(host))
+      const nodes = listPlaces(conf)
+      const local = nodes.filter(({ host }) => isLoopbackOrAny(host))
       if (local.length === nodes.length) return []
       return local.map(({ key, host }) => {
         const why = `${host} is a local address: other hosts cannot reach this NameNode`
@@ -568,10 +565,6 @@ export function describeWeakness(all: readonly Address[], what: string): string 
     return `all ${what} are on ${[...hosts].join()}: one host failure takes all of them down`
   if (count % 2 === 0) return `${count} ${what} tolerate no more failures than ${count - 1}`
   return undefined
-}
-
-export function isLocal(host: string): boolean {
-  return isLoopbackOrAny(host)
 }
 
 /** `own` is the configuration of one NameNode. If it lacks its shared edits, those of the others decide. */

@@ -136,8 +136,6 @@ export interface NameserviceFacts {
   readonly coordinationServers: readonly CoordinationServerFacts[]
   /** The addresses that stand in that list for each name of several servers. */
   readonly sharedNames?: Readonly<Record<string, readonly string[]>>
-  /** The suffix of `ha.zookeeper.quorum`, which a corrected value must keep. */
-  readonly chroot?: string
   readonly ensemble?: EnsembleFacts | undefined
   /**
    * The members in the active NameNode's list. If no NameNode decides, those of the site files.

@@ -63,8 +63,8 @@ export function listCopies(
 }
 
 /**
- * True if a copy of the list lacks this member, so that it may be retired. A client of the
- * coordination service may leave out servers on purpose, so its copy counts only if it names another.
+ * True if a copy of the list lacks this member, so that it may be retired. A controller's copy decides
+ * nothing. The site files may leave out servers on purpose, so they count only if they name another.
  */
 export function mayBeLeaving(facts: NameserviceFacts, part: QuorumPart, address: string): boolean {
   const members = facts.coordinationServers
@@ -74,6 +74,6 @@ export function mayBeLeaving(facts: NameserviceFacts, part: QuorumPart, address:
     list.party !== 'server' &&
     list.addresses.every(one => members.some(member => member.address === one))
   return listCopies(facts, part).some(
-    list => !list.addresses.includes(address) && !isSelection(list),
+    list => list.party !== 'zkfc' && !list.addresses.includes(address) && !isSelection(list),
   )
 }

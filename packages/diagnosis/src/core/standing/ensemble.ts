@@ -1,5 +1,6 @@
 /** Compares the answers of the servers in `ha.zookeeper.quorum`, which must be one ensemble. */
-import { hostOf, modeOf, portOf, valueOf } from '../facts/answers.ts'
+import { maxOf } from '@baton/runtime'
+import { zxidOf, hostOf, modeOf, portOf, valueOf } from '../facts/answers.ts'
 import type { CoordinationServerFacts, Gap, NameserviceFacts } from '../facts/facts.ts'
 
 export function isStandalone({ answer }: CoordinationServerFacts): boolean {
@@ -18,23 +19,11 @@ export function findGap(
   after: readonly CoordinationServerFacts[],
 ): Gap | undefined {
   // A new leader reports the first zxid of its epoch, which is no write.
-  const [newest] = listZxids(before)
-    .filter(({ zxid }) => BigInt.asUintN(32, zxid) !== 0n)
-    .toSorted((one, other) => Number(other.zxid - one.zxid))
-  if (newest === undefined) return undefined
-  const behind = listZxids(after).flatMap(({ address, zxid }) =>
-    zxid < newest.zxid ? address : [],
-  )
-  return behind.length === 0 ? undefined : { ahead: newest.address, behind }
-}
-
-function listZxids(
-  servers: readonly CoordinationServerFacts[],
-): readonly { readonly address: string; readonly zxid: bigint }[] {
-  return servers.flatMap(({ address, answer }) => {
-    const { zxid = '' } = valueOf(answer) ?? {}
-    return /^0x[\da-f]+$/.test(zxid) ? { address, zxid: BigInt(zxid) } : []
-  })
+  const written = before.filter(one => (zxidOf(one) ?? 0) % 2 ** 32 > 0)
+  const newest = maxOf(written.flatMap(one => zxidOf(one) ?? []))
+  const ahead = written.find(one => zxidOf(one) === newest)?.address
+  const behind = after.filter(one => (zxidOf(one) ?? newest) < newest).map(({ address }) => address)
+  return ahead === undefined || behind.length === 0 ? undefined : { ahead, behind }
 }
 
 export function describeSplit(facts: NameserviceFacts): string | undefined {

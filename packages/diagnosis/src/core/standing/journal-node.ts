@@ -142,7 +142,7 @@ export function standingInJournal(journal: WrittenJournal): readonly MemberStand
 /** Like `standingInJournal`, for the journal of a nameservice. */
 export function standingOfJournalNodes(facts: StopFacts): readonly MemberStanding[] {
   const lease = reportOf(listActive(facts)[0]?.controller)?.lease
-  const leaseMs = lease?.marksProbes && lease.problem === '' ? lease.leaseMs : undefined
+  const leaseMs = lease?.problem === '' ? lease.leaseMs : undefined
   return facts.journal ? standingInJournal({ ...facts.journal, leaseMs }) : []
 }
 

@@ -258,10 +258,20 @@ test('differing lists are one finding, which names the daemons to restart', () =
   expect(findings).toMatchObject([
     {
       severity: 'error',
-      remedy: expect.stringContaining('restart nn2 and the controller of nn2.'),
+      remedy: expect.stringContaining('restart nn2 and the controller of nn2 if'),
     },
   ])
   expect(nameNodes[1].takeover.isPossible).toBe(false)
+})
+
+test('a JournalNode that is being added is reported while it has no data', () => {
+  const { findings } = status({ furtherJournalNodes: [{ address: 'jn-4:1', answer: tell(null) }] })
+  expect(findings).toMatchObject([{ about: 'jn-4:1', why: expect.stringContaining('no data yet') }])
+})
+
+test("a dead JournalNode that only a controller's list lacks is to be started", () => {
+  const { findings } = status({ jn: '++-', lists: [list('nn1', '123'), OLD_CONTROLLER] })
+  expect(findings.find(({ about }) => about === 'jn-3:1').remedy).toContain('systemctl start')
 })
 
 test('nothing is promised while a standby with the old list could win the election', () => {

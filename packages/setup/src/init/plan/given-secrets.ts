@@ -1,6 +1,6 @@
 /** Keeps the secrets in the options of `baton init` out of the site files. */
-import { adviseMove, listKeysWithSecret, listWrittenOut, takesFile } from '@baton/diagnosis/check'
-import { redactedKeys } from '@baton/hadoop'
+import { adviseMove, listKeysWithSecret, listWrittenOut } from '@baton/diagnosis/check'
+import { redactedKeys, takesFile } from '@baton/hadoop'
 import type { Problems } from './problems.ts'
 import { isPublic, siteFileOf, type Keys, type Site } from './site.ts'
 
@@ -20,6 +20,7 @@ export function takeSecrets(old: Site, given: Keys, problems: Problems): Keys {
   // A file cannot refer to a variable of the controller, and a key may have any character.
   const movable = writtenOut.filter(
     key =>
+      takesFile(key) &&
       /^[\w.-]+$/.test(key) &&
       !conf.getRaw(key)?.includes('${env.') &&
       (given.has(key) || conf.fileOf(key).endsWith('-site.xml')),
@@ -30,11 +31,11 @@ export function takeSecrets(old: Site, given: Keys, problems: Problems): Keys {
     const file = old.files.get(siteFileOf(key))
     if (file !== undefined && !isPublic(file) && isHidden(key)) continue
     const remedy =
-      takesFile(key) || key.startsWith('dfs.ha.fencing.methods')
+      takesFile(key) || writtenOut.includes(key)
         ? adviseMove(key)
         : 'put it into a credential store, or into a site file that only Hadoop may read'
     problems.add(
-      `-D ${key} seems to contain a secret, and the site files are public: ${remedy}. See "Passwords" in deploy/manual/security.md`,
+      `-D ${key} can carry a secret, and the site files are public: ${remedy}. See "Passwords" in deploy/manual/security.md`,
     )
   }
   return new Map(movable.map(key => [key, conf.getTrimmed(key) ?? '']))

@@ -14,6 +14,17 @@ test('the restarted daemons and the new unit keep what their processes had inher
     expect(cluster.host('h1').daemon(kind)).toMatchObject({ attributes: { umask: '0077' } })
 })
 
+test("a key's secret file is only the account's, and the way back removes it", async () => {
+  const cluster = setUp(BY_HAND)
+  const host = cluster.host('h2')
+  host.create(`${FOLDER}/plan.sh`, `${host.text(`${FOLDER}/plan.sh`)}SECRET_FILES=a.secret\n`)
+  host.create(`${FOLDER}/a.secret`, 'hush\n', 0o600)
+  await type(cluster, BY_HAND.steps)
+  expect(describeHosts(cluster)).toContain('h2 /etc/baton/a.secret 1000:1000 600 hush\n')
+  await type(cluster, BY_HAND.wayBack)
+  expect(host.files.has('/etc/baton/a.secret')).toBe(false)
+})
+
 test('a step says what a restarted daemon has not kept', async () => {
   const cluster = await before(IN_UNITS, 'h9 prepare')
   cluster.host('h9').daemon('datanode').attributes = { umask: '0077' }

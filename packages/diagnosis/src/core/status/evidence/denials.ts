@@ -1,6 +1,7 @@
 /** Collects what the daemons have refused to tell this caller. That is no fault of the daemons. */
-import { causeOf, isActive, reportOf, whyNot } from '../../facts/answers.ts'
+import { causeOf, isActive, whyNot } from '../../facts/answers.ts'
 import type { Answer, NameNodeFacts, NameserviceFacts } from '../../facts/facts.ts'
+import { holdsLock } from '../../standing/lock.ts'
 
 export interface Denial {
   /** What could not be checked, such as "the JournalNodes". */
@@ -64,14 +65,9 @@ export function isVerdictDenied(facts: NameserviceFacts): boolean {
   if (nameNodes.some(({ status }) => isDenied(facts, status))) return true
   // Baton's controllers have read the znodes with their own rights.
   const isVouchedFor =
-    nameNodes.some(holdsLock) &&
+    nameNodes.some(node => isActive(node) && holdsLock(facts, node)) &&
     nameNodes.some(({ controller }) => controller?.takeover?.isConfirmed)
   return isDenied(facts, election) && !isVouchedFor
-}
-
-function holdsLock(node: NameNodeFacts): boolean {
-  const report = reportOf(node.controller)
-  return isActive(node) && report?.role === 'active' && report.session.state === 'connected'
 }
 
 /** Returns the remedy for a component that answers but refuses a query. */

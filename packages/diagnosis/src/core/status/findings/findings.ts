@@ -97,6 +97,8 @@ function isCutOff(facts: NameserviceFacts): boolean {
   return listAnswers(facts).every(({ kind }) => kind === 'silent')
 }
 
+const NOT_LET_IN = { rule: 'not-let-in', severity: 'unclear' } as const
+
 /** Returns a single finding if a NameNode that denies the caller may be the active one. */
 function findHiddenActive(facts: NameserviceFacts): readonly Finding[] | undefined {
   const { nameNodes, caller, adviceOnRights: remedy } = facts
@@ -104,16 +106,7 @@ function findHiddenActive(facts: NameserviceFacts): readonly Finding[] | undefin
     return
   const why = describeDenials(facts)
   const gist = `this user ${caller?.lacksTicket ? 'has no ticket' : 'may not ask the NameNodes'}`
-  return [
-    locate(facts, {
-      rule: 'not-let-in',
-      severity: 'unclear',
-      ...about('caller'),
-      why,
-      remedy,
-      gist,
-    }),
-  ]
+  return [locate(facts, { ...NOT_LET_IN, ...about('caller'), why, remedy, gist })]
 }
 
 /**
@@ -127,14 +120,5 @@ function findAllRefusing(facts: NameserviceFacts): readonly Finding[] | undefine
   const why = `they refuse to report their state: ${whyNot(first.status)}`
   const remedy = adviseOnRefusal(facts, first.status)
   const gist = 'no NameNode reports its state'
-  return [
-    locate(facts, {
-      rule: 'not-let-in',
-      severity: 'unclear',
-      ...about('namenode'),
-      why,
-      remedy,
-      gist,
-    }),
-  ]
+  return [locate(facts, { ...NOT_LET_IN, ...about('namenode'), why, remedy, gist })]
 }

@@ -5,15 +5,13 @@ import { about } from '../../subjects.ts'
 import { findBlockedLinks } from '../evidence/blocked-links.ts'
 import { firewallOf } from '../advice/commands.ts'
 import { takeoverBy } from '../../standing/readiness.ts'
-import { defineRules } from './rule.ts'
+import { PASSING_FAULT, defineRules } from './rule.ts'
 import { listPossibleStandbys } from '../../facts/answers.ts'
 
 export const BLOCKED_LINK_RULES = defineRules([
   {
     name: 'standby-link-blocked',
-    severity: 'warning',
-    check: 'notice',
-    stopsSwitchover: false,
+    ...PASSING_FAULT,
     logs: 'none',
     find: facts =>
       listPossibleStandbys(facts).flatMap(node => {

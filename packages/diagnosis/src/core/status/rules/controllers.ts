@@ -38,16 +38,20 @@ import {
   verbFor,
 } from '../advice/silent-daemons.ts'
 import { failuresIn, listUnknownTo } from './failed-activation.ts'
-import { defineRules, errorIfNoCandidate, type Found } from './rule.ts'
+import {
+  PASSING_FAULT,
+  LASTING_FAULT,
+  defineRules,
+  errorIfNoCandidate,
+  type Found,
+} from './rule.ts'
 import { isNewWriterRefused } from '../../spare/journal-majority.ts'
 
 export const CONTROLLER_RULES = defineRules([
   {
     // This rule comes before the advice to start the controller of the new NameNode.
     name: 'namenode-unknown',
-    severity: 'warning',
-    check: 'warning',
-    stopsSwitchover: false,
+    ...LASTING_FAULT,
     find: facts =>
       [...facts.nameNodes.filter(node => !isActive(node)), ...listActive(facts)].flatMap(node => {
         const unknown = listUnknownTo(facts, node)
@@ -95,9 +99,7 @@ export const CONTROLLER_RULES = defineRules([
   },
   {
     name: 'controller-problem',
-    severity: 'warning',
-    check: 'notice',
-    stopsSwitchover: false,
+    ...PASSING_FAULT,
     find: facts =>
       facts.nameNodes.flatMap(({ id, host, controller }) =>
         listProblems(controller)
@@ -120,10 +122,8 @@ export const CONTROLLER_RULES = defineRules([
   },
   {
     name: 'no-lease',
-    severity: 'warning',
+    ...LASTING_FAULT,
     isAboutSetup: true,
-    check: 'warning',
-    stopsSwitchover: false,
     find: facts =>
       facts.nameNodes.flatMap(node => {
         const found = findLeaseFault(node)
@@ -137,10 +137,8 @@ export const CONTROLLER_RULES = defineRules([
   },
   {
     name: 'jmx-locked',
-    severity: 'warning',
+    ...LASTING_FAULT,
     isAboutSetup: true,
-    check: 'warning',
-    stopsSwitchover: false,
     find: ({ nameNodes }) =>
       nameNodes.flatMap(({ id, controller }) =>
         listProblems(controller)
@@ -158,9 +156,7 @@ export const CONTROLLER_RULES = defineRules([
   },
   {
     name: 'namenode-not-supervised',
-    severity: 'warning',
-    check: 'notice',
-    stopsSwitchover: false,
+    ...PASSING_FAULT,
     logs: 'none',
     find: facts =>
       facts.nameNodes

@@ -90,12 +90,11 @@ testSituations({
         },
       ],
       differingFiles: [{ ...listOf(serving.slice(0, 2)), party: 'files' }],
-      chroot: '/hdfs',
     },
     outcome: 'ready',
     says: SERVES,
     finding: 'warning list-outdated lists of the controllers',
-    advice: /^name zk2\S*,zk3\S*:2181\/hdfs in ha\.zookeeper\.quorum in core-site/,
+    advice: /^write the wanted list into ha\.zookeeper\.quorum in core-site/,
   },
   'one coordination server is down': {
     differs: { coordinationServers: [...serving.slice(1), server(1, silent)] },

@@ -25,7 +25,14 @@ import { runsInPods } from '../../facts/pod-names.ts'
 import { adviseOnClosingServers } from '../advice/silent-daemons.ts'
 import { lacksServerQuorum } from '../takeover/takeover-quorums.ts'
 import { adviseRecovery, adviseStarts } from './members.ts'
-import { defineRules, showAsUnusable, showUnlessSilent, type Found } from './rule.ts'
+import {
+  NO_FAILOVER,
+  LASTING_FAULT,
+  defineRules,
+  showAsUnusable,
+  showUnlessSilent,
+  type Found,
+} from './rule.ts'
 
 const NEVER_RESTART_ACTIVE =
   'restart the active NameNode before the service is back: no NameNode could become active again'
@@ -188,9 +195,7 @@ function explainNotServing(
 export const LOST_COORDINATION_RULES = defineRules([
   {
     name: 'coordination-down',
-    severity: 'error',
-    check: 'notice',
-    stopsSwitchover: true,
+    ...NO_FAILOVER,
     find: facts => {
       const { election, coordinationServers: servers } = facts
       if (election?.kind !== 'silent' || usesOtherEnsemble(facts) || isOnlySlow(facts)) return []
@@ -249,9 +254,7 @@ export const LOST_COORDINATION_RULES = defineRules([
   },
   {
     name: 'coordination-tree-differs',
-    severity: 'warning',
-    check: 'warning',
-    stopsSwitchover: false,
+    ...LASTING_FAULT,
     find: ({ coordinationServers, furtherServers = [] }) =>
       [...coordinationServers, ...furtherServers]
         .filter(({ hasOtherTree }) => hasOtherTree)

@@ -18,7 +18,7 @@ import { CREATE_KEY_FOR_HADOOP } from '../../facts/hadoop-ssh-keys.ts'
 import { findLeaseFault } from '../evidence/lease-faults.ts'
 import { FENCES_NOTHING } from '../advice/fencing-words.ts'
 import { haveSameReason, type Reasoned } from '../evidence/reasons.ts'
-import { defineRules, type Found } from './rule.ts'
+import { PASSING_FAULT, LASTING_FAULT, defineRules, type Found } from './rule.ts'
 import { listCandidates } from '../takeover/candidates.ts'
 import { predictByFencing } from '../takeover/host-loss.ts'
 
@@ -77,9 +77,7 @@ export const FENCING_RULES = defineRules([
   },
   {
     name: 'fencing-check-refused',
-    severity: 'warning',
-    check: 'notice',
-    stopsSwitchover: false,
+    ...PASSING_FAULT,
     find: ({ nameNodes }) =>
       nameNodes.flatMap(({ id, fencing: { refusedChecks = [] } }) => {
         const reported = collectProofs(nameNodes, id)
@@ -121,10 +119,8 @@ export const FENCING_RULES = defineRules([
   },
   {
     name: 'cannot-freeze',
-    severity: 'warning',
+    ...LASTING_FAULT,
     isAboutSetup: true,
-    check: 'warning',
-    stopsSwitchover: false,
     find: ({ nameNodes }) =>
       nameNodes.flatMap(({ id, status, controller }) => {
         const problem = reportOf(controller)?.lease?.freezeProblem

@@ -27,6 +27,7 @@ import { lacksMajority } from '../../spare/majority.ts'
 import { refusesEdits, refusesNewWriter } from '../../standing/journal-node.ts'
 import { adviseNewJournal, adviseRecovery, adviseStarts, COPY_JOURNAL } from './members.ts'
 import {
+  LASTING_FAULT,
   defineRules,
   referToOthers,
   showAsUnusable,
@@ -36,6 +37,7 @@ import {
 } from './rule.ts'
 import { isJournalLost, isJournalUnsure, isNewWriterRefused } from '../../spare/journal-majority.ts'
 import { listCandidates } from '../takeover/candidates.ts'
+import { groupLists, listCopies } from '../../spare/lists.ts'
 
 const NEVER_DELETE_EDITS =
   'delete files of the journal by hand: a NameNode may still need those edits'
@@ -49,25 +51,31 @@ const showJournalFault: ChooseInCheck = (finding, status) =>
       (isAbout(finding, 'journalnode') || isAbout(finding, 'journalnode', address)),
   ) && showAsUnusable(finding)
 
+/** A JournalNode that answers does not count, while a majority still does. */
+const UNUSABLE = { severity: 'warning', check: showJournalFault, stopsSwitchover: false } as const
+
+/** Too few JournalNodes take or keep the edits. */
+const EDITS_AT_RISK = {
+  severity: 'critical',
+  check: showJournalFault,
+  stopsSwitchover: true,
+} as const
+
 export const LOST_JOURNAL_RULES = defineRules([
   {
     name: 'journal-majority',
     // Without a majority of the JournalNodes, the active NameNode cannot write edits, and it exits
     // when it tries.
-    severity: 'critical',
+    ...EDITS_AT_RISK,
     // Without a `gist`, the JournalNodes refuse only the active NameNode, and not a new writer.
     preventsFailoverIf: ({ gist }) => gist !== undefined,
-    check: showJournalFault,
-    stopsSwitchover: true,
     find: facts =>
       isJournalLost(facts) && !needsOnlyNewWriter(facts) ? [lostMajority(facts)] : [],
   },
   {
     name: 'journal-out-of-sync',
-    severity: 'critical',
+    ...EDITS_AT_RISK,
     isSolvedByFailover: true,
-    check: showJournalFault,
-    stopsSwitchover: true,
     find: facts =>
       (needsOnlyNewWriter(facts) ? listActive(facts).slice(0, 1) : []).map(active => ({
         ...about('journalnode'),
@@ -78,9 +86,7 @@ export const LOST_JOURNAL_RULES = defineRules([
   {
     name: 'journal-too-few-copies',
     // A successor with the whole list may recover from a majority that lacks the edits.
-    severity: 'critical',
-    check: showJournalFault,
-    stopsSwitchover: true,
+    ...EDITS_AT_RISK,
     find: facts => {
       const [active] = listActive(facts)
       const journalNodes = listConfigured(facts)
@@ -114,9 +120,11 @@ export const JOURNAL_NODE_RULES = defineRules([
     check: showUnlessSilent,
     stopsSwitchover: false,
     find: facts => {
-      const { journalNodes = [] } = facts
+      const { journalNodes = [], furtherJournalNodes = [] } = facts
       if (isJournalLost(facts) || isNewWriterRefused(facts)) return []
-      return journalNodes.filter(isMissing).map(member => {
+      // A JournalNode that is being added must get its data before a NameNode uses it.
+      const added = furtherJournalNodes.filter(({ answer }) => answer.kind === 'answered')
+      return [...journalNodes, ...added].filter(isMissing).map(member => {
         const { address, answer } = member
         const isBlank = answer.kind === 'answered'
         return {
@@ -137,9 +145,7 @@ export const JOURNAL_NODE_RULES = defineRules([
   },
   {
     name: 'journalnode-disk-hangs',
-    severity: 'warning',
-    check: showJournalFault,
-    stopsSwitchover: false,
+    ...UNUSABLE,
     find: facts =>
       withFault(facts, 'diskHung').map(({ address }) => ({
         ...about('journalnode', address),
@@ -151,9 +157,7 @@ export const JOURNAL_NODE_RULES = defineRules([
   },
   {
     name: 'journalnode-disk-full',
-    severity: 'warning',
-    check: showJournalFault,
-    stopsSwitchover: false,
+    ...UNUSABLE,
     find: facts =>
       withFault(facts, 'diskFull').map(({ address }) => ({
         ...about('journalnode', address),
@@ -164,9 +168,7 @@ export const JOURNAL_NODE_RULES = defineRules([
   },
   {
     name: 'journalnode-other-cluster',
-    severity: 'warning',
-    check: showJournalFault,
-    stopsSwitchover: false,
+    ...UNUSABLE,
     find: facts =>
       withFault(facts, 'otherCluster').map(node => ({
         ...about('journalnode', node.address),
@@ -177,9 +179,7 @@ export const JOURNAL_NODE_RULES = defineRules([
   },
   {
     name: 'journalnode-overwritten',
-    severity: 'warning',
-    check: showJournalFault,
-    stopsSwitchover: false,
+    ...UNUSABLE,
     find: facts => [
       ...withFault(facts, 'overwritten').map(({ address }) => ({
         ...about('journalnode', address),
@@ -195,9 +195,7 @@ export const JOURNAL_NODE_RULES = defineRules([
   },
   {
     name: 'journalnode-kept-lost-edits',
-    severity: 'warning',
-    check: 'warning',
-    stopsSwitchover: false,
+    ...LASTING_FAULT,
     find: ({ journalNodes = [] }) =>
       journalNodes
         .filter(({ answer }) => valueOf(answer)?.conflictFileCount !== undefined)
@@ -211,9 +209,7 @@ export const JOURNAL_NODE_RULES = defineRules([
   },
   {
     name: 'journalnode-segments-conflict',
-    severity: 'warning',
-    check: 'warning',
-    stopsSwitchover: false,
+    ...LASTING_FAULT,
     // The segments of another cluster always conflict. Both sides report a conflict, and one suffices.
     find: facts =>
       (withFault(facts, 'otherCluster').length > 0 ? [] : (facts.journalNodes ?? []))
@@ -231,9 +227,7 @@ export const JOURNAL_NODE_RULES = defineRules([
   },
   {
     name: 'journalnode-restarted',
-    severity: 'warning',
-    check: showJournalFault,
-    stopsSwitchover: false,
+    ...UNUSABLE,
     find: facts =>
       (isJournalLost(facts) ? [] : withFault(facts, 'restarted')).map(({ address }) => ({
         ...about('journalnode', address),
@@ -243,9 +237,7 @@ export const JOURNAL_NODE_RULES = defineRules([
   },
   {
     name: 'journalnode-behind',
-    severity: 'warning',
-    check: showJournalFault,
-    stopsSwitchover: false,
+    ...UNUSABLE,
     find: facts =>
       (isJournalLost(facts) ? [] : (facts.journalNodes ?? [])).flatMap(node => {
         // The outage names the JournalNodes with old files, and no NameNode will bring them up to date.
@@ -266,10 +258,8 @@ export const JOURNAL_NODE_RULES = defineRules([
   },
   {
     name: 'journalnode-web-unprotected',
-    severity: 'warning',
+    ...LASTING_FAULT,
     isAboutSetup: true,
-    check: 'warning',
-    stopsSwitchover: false,
     find: ({ journalNodes = [] }) =>
       journalNodes
         .filter(({ answer }) => valueOf(answer)?.isWebUnprotected === true)
@@ -329,6 +319,10 @@ function needsOnlyNewWriter(facts: NameserviceFacts): boolean {
 /** Returns the JournalNodes of this host's files, if the active NameNode has another list. */
 function listConfigured(facts: NameserviceFacts): readonly JournalNodeFacts[] {
   const files = facts.differingFiles?.find(({ part }) => part === 'journalnode')
+  const told = listCopies(facts, 'journalnode').filter(({ party }) => party === 'namenode')
+  const hasMoved = told[0]?.addresses.some(address => !files?.addresses.includes(address))
+  // If all NameNodes have moved to other JournalNodes, only the files are outdated.
+  if (hasMoved && told.length > 1 && groupLists(told).size === 1) return []
   return allJournalNodes(facts).filter(({ address }) => files?.addresses.includes(address))
 }
 

@@ -5,7 +5,7 @@
 import { batonCmdOnOne } from '@baton/hadoop/cluster-commands'
 import { cmd } from '@baton/runtime'
 import { about } from '../../subjects.ts'
-import { allJournalNodes, allServers } from '../../facts/answers.ts'
+import { hostOf } from '../../facts/answers.ts'
 import type { NameserviceFacts } from '../../facts/facts.ts'
 import type { MemberList } from '../../facts/member-list.ts'
 import { runsInPods } from '../../facts/pod-names.ts'
@@ -34,7 +34,8 @@ const PLACES = [
     kind: 'controllerLists',
     key: 'ha.zookeeper.quorum',
     file: 'core-site.xml',
-    order: 'Restart one at a time',
+    order:
+      'Restart one at a time. If the leader lacks a server because that is an observer, only start it',
   },
 ] as const
 const [OF_JOURNAL, OF_SERVERS, OF_CLIENTS] = PLACES
@@ -43,10 +44,12 @@ const IN_CHART = `The chart derives that key from the numbers of replicas, which
 export const LIST_RULE = defineRule({
   name: 'list-outdated',
   severity: 'warning',
-  check: ({ severity, subjects: [subject] }) => ({
-    severity: severity === 'notice' ? severity : 'warning',
-    key: PLACES.find(({ kind }) => kind === subject?.kind)?.key ?? '',
-  }),
+  check: ({ severity, subjects: [subject] }) => {
+    const place = PLACES.find(({ kind }) => kind === subject?.kind)
+    // Servers with different lists can elect two leaders.
+    const ofFault = place === OF_SERVERS ? 'error' : 'warning'
+    return { severity: severity === 'notice' ? severity : ofFault, key: place?.key ?? '' }
+  },
   // A switchover is a step of the change.
   stopsSwitchover: 'byOwnCheck',
   logs: 'none',
@@ -87,8 +90,14 @@ function compareClients(facts: NameserviceFacts): readonly Found[] {
   if (leaders?.rule === undefined) return []
   const addresses = facts.coordinationServers.map(({ address }) => address)
   const current = { ...leaders, addresses }
-  const namesOutsider = (copy: MemberList): boolean => listOnlyIn(copy, current).length > 0
+  const inLines = (address: string): boolean =>
+    leaders.rule?.config.includes(`=${hostOf(address)}:`) === true
+  // This host may know a member under another name than the leader and the controllers do.
+  const isOutsider = (address: string): boolean =>
+    !inLines(address) || facts.furtherServers?.some(one => one.address === address) === true
+  const namesOutsider = (copy: MemberList): boolean => listOnlyIn(copy, current).some(isOutsider)
   const lacksVoter = (copy: MemberList): boolean =>
+    listOnlyIn(copy, leaders).length === 0 &&
     facts.coordinationServers.some(
       one => !one.leadsWithoutClients && listOnlyIn(leaders, copy).includes(one.address),
     )
@@ -112,15 +121,10 @@ function report(
   )
   const why = `${key} differs from the list of ${decider}${differences.join('')}`
   const place = `${key} in ${file} on every host`
-  const value =
-    current.part === 'server'
-      ? current.addresses.join(',') + (facts.chroot ?? '')
-      : current.addresses.join(';')
   const known = nameParties(outdated.filter(({ party }) => party !== 'files'))
   const names = known || 'the daemons that have started with another list'
-  const steps = isSettled(facts, current, outdated)
-    ? `name ${value} in ${place}. Then restart ${names}`
-    : `write the wanted list into ${place}. Then restart ${names}${known && ` if it is that of ${decider}, and otherwise the daemons that have another`}`
+  // A change may be under way, and only the operator knows its direction.
+  const steps = `write the wanted list into ${place}. Then restart ${names}${known && ` if it is that of ${decider}, and otherwise the daemons that have another`}`
   return { ...about(kind), why, remedy: `${steps}. ${runsInPods(facts) ? IN_CHART : order}` }
 }
 
@@ -139,25 +143,4 @@ function listOthers(copies: readonly MemberList[], current: MemberList): readonl
 
 function listOnlyIn(one: MemberList, other: MemberList): readonly string[] {
   return one.addresses.filter(address => !other.addresses.includes(address))
-}
-
-/**
- * True if the list that counts is also the wanted one. Otherwise a change may be under way, and only
- * the operator knows its direction.
- */
-function isSettled(
-  facts: NameserviceFacts,
-  current: MemberList,
-  outdated: readonly MemberList[],
-): boolean {
-  const asked = [...allServers(facts), ...allJournalNodes(facts)]
-  const runs = (address: string): boolean =>
-    asked.some(one => one.address === address && one.answer.kind !== 'silent')
-  const ofServers = listCopies(facts, current.part).filter(({ party }) => party === 'server')
-  const isLeftBehind = (copy: MemberList): boolean => {
-    const further = listOnlyIn(copy, current)
-    if (further.length === 0) return current.part === 'server'
-    return listOnlyIn(current, copy).every(runs) && !further.some(runs)
-  }
-  return outdated.length > 0 && groupLists(ofServers).size <= 1 && outdated.every(isLeftBehind)
 }

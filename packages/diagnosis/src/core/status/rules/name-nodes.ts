@@ -20,7 +20,7 @@ import { adviseOnRefusal, isDenied } from '../evidence/denials.ts'
 import type { NameNodeFacts, NameserviceFacts } from '../../facts/facts.ts'
 import { podOf } from '../../facts/pod-names.ts'
 import { isExplained } from './outage.ts'
-import { defineRules, errorIfNoCandidate, type Found } from './rule.ts'
+import { LASTING_FAULT, defineRules, errorIfNoCandidate, type Found } from './rule.ts'
 import { adviseOnSilence, answersItsController } from './silent-name-node.ts'
 import { ADVICE_TO_DUMP, lacksDump } from './stalls.ts'
 
@@ -71,9 +71,7 @@ export const NAMENODE_RULES = defineRules([
   },
   {
     name: 'wrong-address',
-    severity: 'warning',
-    check: 'warning',
-    stopsSwitchover: false,
+    ...LASTING_FAULT,
     find: facts =>
       facts.nameNodes
         .filter(({ rightAddress }) => rightAddress !== undefined)

@@ -466,6 +466,17 @@ test('the advice on a suspended NameNode says that it will be killed, and how to
   expect(findings[0]?.remedy).toMatch(/28 s\. Then nn1 is killed\..* baton pause --reason/)
 })
 
+test('a silent NameNode whose controller has stopped may be frozen, so the advice is to start that', () => {
+  const silent = silentWith('nn1', {})
+  const left = { ...silent, controller: { ...silent.controller, answer: REFUSED } }
+  const unlocked = tell({ ...election, lock: undefined })
+  const other = { ...nn2, controller: left.controller }
+  const { findings } = buildStatus({ ...well, election: unlocked, nameNodes: [left, other] })
+  const remedies = findings.map(({ remedy }) => remedy).join('\n')
+  expect(remedies).toMatch(/nn1 may have been left frozen .* start its controller/)
+  expect(remedies).not.toMatch(/kill -|wait while/)
+})
+
 test('during a pause, the advice is to wait for a dump before a resume or a kill', () => {
   const nameNodes = [
     silentWith('nn1', { pauses: [pause] }),

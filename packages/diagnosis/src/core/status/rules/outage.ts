@@ -55,6 +55,9 @@ export const FORCED =
   'use haadmin -transitionToActive with --forcemanual or --forceactive, or -failover with --forceactive:' +
   ' these skip fencing, and two NameNodes could be active'
 
+/** No NameNode serves. That is a state of the cluster, and no mistake in its files. */
+const OUTAGE = { severity: 'critical', check: 'notice', stopsSwitchover: true } as const
+
 export const OUTAGE_RULES = defineRules([
   {
     name: 'everything-down',
@@ -82,10 +85,8 @@ export const OUTAGE_RULES = defineRules([
   },
   {
     name: 'fencing-failed',
-    severity: 'critical',
+    ...OUTAGE,
     // Several controllers take turns at the same NameNode. One finding about it is enough.
-    check: 'notice',
-    stopsSwitchover: true,
     find: facts =>
       failuresIn(facts)
         .flatMap(failure => unfenced(facts, failure))
@@ -95,16 +96,12 @@ export const OUTAGE_RULES = defineRules([
   },
   {
     name: 'fencing-runs',
-    severity: 'critical',
-    check: 'notice',
-    stopsSwitchover: true,
+    ...OUTAGE,
     find: facts => fencesIn(facts).map(fence => beingFenced(facts, fence)),
   },
   {
     name: 'transition-runs',
-    severity: 'critical',
-    check: 'notice',
-    stopsSwitchover: true,
+    ...OUTAGE,
     logs: 'controllers',
     find: facts => transitionsIn(facts).map(found => inTransition(facts, found)),
   },
@@ -118,9 +115,7 @@ export const OUTAGE_RULES = defineRules([
   },
   {
     name: 'active-unreachable',
-    severity: 'critical',
-    check: 'notice',
-    stopsSwitchover: true,
+    ...OUTAGE,
     find: facts =>
       unreachable(facts).map(node => ({
         ...about('namenode', node.id),
@@ -132,9 +127,7 @@ export const OUTAGE_RULES = defineRules([
   },
   {
     name: 'frozen',
-    severity: 'critical',
-    check: 'notice',
-    stopsSwitchover: true,
+    ...OUTAGE,
     logs: 'controllers',
     find: facts =>
       frozen(facts).map(node => ({
@@ -147,10 +140,8 @@ export const OUTAGE_RULES = defineRules([
   },
   {
     name: 'no-active',
-    severity: 'critical',
+    ...OUTAGE,
     needsOwnElection: true,
-    check: 'notice',
-    stopsSwitchover: true,
     logs: 'controllers',
     find: facts => {
       const { nameNodes, nameservice } = facts

@@ -4,7 +4,7 @@ import { about } from '../../subjects.ts'
 import { listActive, reportOf } from '../../facts/answers.ts'
 import type { NameserviceFacts } from '../../facts/facts.ts'
 import { isPlainOutage } from './outage.ts'
-import { defineRules } from './rule.ts'
+import { NO_FAILOVER, defineRules } from './rule.ts'
 import { adviseOnSafeModePause } from './safe-mode-pause.ts'
 import { isFailoverPaused, listPauses } from '../takeover/candidates.ts'
 
@@ -28,9 +28,7 @@ export const PAUSE_RULES = defineRules([
   },
   {
     name: 'pause-unknown',
-    severity: 'error',
-    check: 'notice',
-    stopsSwitchover: true,
+    ...NO_FAILOVER,
     find: facts => {
       const pauses = listPauses(facts)
       return pauses.length === 0

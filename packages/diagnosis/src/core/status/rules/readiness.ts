@@ -39,7 +39,14 @@ import { NEVER_FORMAT } from './identity.ts'
 import { adviseOnElection } from './idle-controller.ts'
 import { OLD_IMAGE_GUIDE } from './old-image.ts'
 import { adviseOnSafeModePause } from './safe-mode-pause.ts'
-import { defineRules, delayMove, errorIfNoCandidate, lacksElection, type Found } from './rule.ts'
+import {
+  PASSING_FAULT,
+  defineRules,
+  delayMove,
+  errorIfNoCandidate,
+  lacksElection,
+  type Found,
+} from './rule.ts'
 import { findFitHandover, listPauses } from '../takeover/candidates.ts'
 import { isNewWriterRefused } from '../../spare/journal-majority.ts'
 
@@ -153,9 +160,7 @@ export const ACTIVE_SERVICE_RULES = defineRules([
   },
   {
     name: 'no-datanodes',
-    severity: 'warning',
-    check: 'notice',
-    stopsSwitchover: false,
+    ...PASSING_FAULT,
     find: facts =>
       listActive(facts).flatMap(node => {
         if (node.hasOnlyWithdrawnDataNodes) {

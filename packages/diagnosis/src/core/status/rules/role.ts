@@ -12,7 +12,7 @@ import {
 } from '../../facts/answers.ts'
 import { commandForLog, stopCommands } from '../advice/commands.ts'
 import { adviseOnObserver } from './observers.ts'
-import { defineRules, delayMove } from './rule.ts'
+import { NO_FAILOVER, defineRules, delayMove } from './rule.ts'
 import { listCandidates } from '../takeover/candidates.ts'
 
 export const DANGER_RULES = defineRules([
@@ -64,9 +64,7 @@ export const ROLE_RULES = defineRules([
   },
   {
     name: 'no-standby',
-    severity: 'error',
-    check: 'notice',
-    stopsSwitchover: true,
+    ...NO_FAILOVER,
     find: facts => {
       const [active, second] = listActive(facts)
       if (listPossibleStandbys(facts).length > 0 || active === undefined || second !== undefined)
@@ -83,9 +81,7 @@ export const ROLE_RULES = defineRules([
   },
   {
     name: 'lock-of-other',
-    severity: 'error',
-    check: 'notice',
-    stopsSwitchover: true,
+    ...NO_FAILOVER,
     logs: 'controllers',
     find: facts => {
       const { nameNodes } = facts
@@ -107,10 +103,8 @@ export const ROLE_RULES = defineRules([
   },
   {
     name: 'no-lock',
-    severity: 'error',
+    ...NO_FAILOVER,
     needsOwnElection: true,
-    check: 'notice',
-    stopsSwitchover: true,
     logs: 'controllers',
     find: facts => {
       const election = electionOf(facts)
@@ -149,9 +143,7 @@ export const ROLE_RULES = defineRules([
   },
   {
     name: 'breadcrumb-misread',
-    severity: 'error',
-    check: 'notice',
-    stopsSwitchover: true,
+    ...NO_FAILOVER,
     find: ({ nameNodes }) =>
       nameNodes.flatMap(({ id: by, controller }) => {
         const { names = [], readers = [] } = reportOf(controller)?.breadcrumb ?? {}

@@ -49,6 +49,23 @@ export interface ShownInCheck {
   readonly file?: string
 }
 
+/** A fault that lasts until somebody corrects it, but that makes no switchover dangerous. */
+export const LASTING_FAULT = {
+  severity: 'warning',
+  check: 'warning',
+  stopsSwitchover: false,
+} as const
+
+/** A state of the cluster that needs attention, but is no mistake in its files. */
+export const PASSING_FAULT = {
+  severity: 'warning',
+  check: 'notice',
+  stopsSwitchover: false,
+} as const
+
+/** A state of the cluster in which the active role cannot move. */
+export const NO_FAILOVER = { severity: 'error', check: 'notice', stopsSwitchover: true } as const
+
 /** False hides a finding, if a rule of `baton check` reports the same, or a healthy cluster has it. */
 type InCheck = false | SeverityInCheck | ShownInCheck
 

@@ -14,7 +14,7 @@ import {
   reportOf,
 } from '../../facts/answers.ts'
 import { adviseKill, adviseStatusOn, commandForLog } from '../advice/commands.ts'
-import { firewallOf, startCommandFor } from '../advice/commands.ts'
+import { commandOn, firewallOf, runsJava, startCommandFor } from '../advice/commands.ts'
 import { adviseBootstrap } from './conversion.ts'
 import type { NameNodeFacts, NameserviceFacts } from '../../facts/facts.ts'
 import { adviseOnProcess, adviseResume, findProcess } from '../advice/local-causes.ts'
@@ -95,7 +95,7 @@ function adviseOnAnswer(facts: NameserviceFacts, node: NameNodeFacts): string {
     return `${id} is suspended on ${host}. If a dump or a snapshot is running there, wait for it or end it`
   }
   if (report?.silence?.isProven === true) return pod ? kill : `on ${host}: ${kill}`
-  const onStandstill = adviseOnStandstill(facts, node)
+  const onStandstill = adviseOnLeftFrozen(facts, node) ?? adviseOnStandstill(facts, node)
   if (onStandstill !== undefined) return onStandstill
   const leftMs = report?.health.leftMs ?? null
   if (leftMs !== null) {
@@ -111,6 +111,15 @@ function adviseOnAnswer(facts: NameserviceFacts, node: NameNodeFacts): string {
   if (there === undefined) return look
   const first = pod ? `if ${describePod(pod)} shows that the pod and its node are up, ` : ''
   return `${first}${there}. If ${id} answers there, check ${firewall}. Otherwise ${look}`
+}
+
+/** Baton's controller leaves a frozen NameNode frozen when it stops, and its watchdog freezes too. */
+function adviseOnLeftFrozen(facts: NameserviceFacts, node: NameNodeFacts): string | undefined {
+  const { id, host, status, controller } = node
+  const process = findProcess(facts, status)
+  if (!controller || !isRefused(controller.answer) || runsJava(facts, 'zkfc')) return undefined
+  if (process !== undefined && process.fault !== 'suspended') return undefined
+  return `${id} may have been left frozen when Baton's controller stopped, and only the controller knows whether it may continue. So do not continue it by hand, but start its controller and check again: ${commandOn(facts, 'start', 'zkfc', host)}`
 }
 
 /**

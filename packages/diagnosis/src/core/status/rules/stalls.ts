@@ -3,7 +3,7 @@ import { batonCmd } from '@baton/hadoop/cluster-commands'
 import { about } from '../../subjects.ts'
 import { reportOf } from '../../facts/answers.ts'
 import type { NameNodeFacts, NameserviceFacts } from '../../facts/facts.ts'
-import { defineRules } from './rule.ts'
+import { PASSING_FAULT, defineRules } from './rule.ts'
 
 export const ADVICE_TO_DUMP = `run ${batonCmd('status', '--thread-dump')}, which names the place where the calls wait, and halts the NameNode for a moment`
 /** Without a dump, these causes say only that calls wait, and not for what. */
@@ -36,9 +36,7 @@ export const STALL_RULES = defineRules([
   },
   {
     name: 'heap-nearly-full',
-    severity: 'warning',
-    check: 'notice',
-    stopsSwitchover: false,
+    ...PASSING_FAULT,
     find: ({ nameNodes }) =>
       nameNodes.flatMap(({ id, service }) =>
         service?.heapWarning

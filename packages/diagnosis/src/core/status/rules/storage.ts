@@ -6,7 +6,7 @@ import { about } from '../../subjects.ts'
 import { listActive, valueOf } from '../../facts/answers.ts'
 import { dfsadminOn } from '../advice/commands.ts'
 import type { NameNodeFacts } from '../../facts/facts.ts'
-import { defineRules } from './rule.ts'
+import { PASSING_FAULT, LASTING_FAULT, defineRules } from './rule.ts'
 
 /**
  * Without `-fs`, the commands go to every NameNode: they fail if one is down, and end the safe mode
@@ -21,9 +21,7 @@ function adviseSave({ address, safeMode }: NameNodeFacts): string {
 export const STORAGE_RULES = defineRules([
   {
     name: 'name-directory-failed',
-    severity: 'warning',
-    check: 'warning',
-    stopsSwitchover: false,
+    ...LASTING_FAULT,
     find: ({ nameNodes }) =>
       nameNodes
         .filter(node => node.failedDirectories?.length)
@@ -51,10 +49,8 @@ export const STORAGE_RULES = defineRules([
   },
   {
     name: 'checkpoint-overdue',
-    severity: 'warning',
+    ...PASSING_FAULT,
     logs: 'standbys',
-    check: 'notice',
-    stopsSwitchover: false,
     find: facts =>
       listActive(facts).flatMap(node => {
         const { id, checkpoint } = node

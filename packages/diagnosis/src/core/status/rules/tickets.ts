@@ -1,13 +1,11 @@
 import { about } from '../../subjects.ts'
 import { hostOf, listProblems, valueOf } from '../../facts/answers.ts'
 import { quoteProblem } from '../evidence/reasons.ts'
-import { defineRule, type Found } from './rule.ts'
+import { LASTING_FAULT, defineRule, type Found } from './rule.ts'
 
 export const TICKET_RULE = defineRule({
   name: 'tickets-overdue',
-  severity: 'warning',
-  check: 'warning',
-  stopsSwitchover: false,
+  ...LASTING_FAULT,
   find: ({ nameNodes, journalNodes = [], coordinationServers }) => [
     ...nameNodes.flatMap(({ id, host, controller }) =>
       listProblems(controller)

@@ -19,6 +19,9 @@ import type { Reasoned } from '../evidence/reasons.ts'
 import { defineRules } from './rule.ts'
 import { listCandidates } from '../takeover/candidates.ts'
 
+/** These rules only inform, so no other command acts on them. */
+const REMARK = { severity: 'notice', check: false, stopsSwitchover: false } as const
+
 export const UNCLEAR_RULES = defineRules([
   {
     name: 'controllers-misconfigured',
@@ -107,10 +110,8 @@ function withheld(questions: readonly string[], error: string): Reasoned {
 export const NOTICE_RULES = defineRules([
   {
     name: 'not-told',
-    severity: 'notice',
+    ...REMARK,
     isAboutSetup: true,
-    check: false,
-    stopsSwitchover: false,
     find: facts =>
       facts.nameNodes
         .filter(
@@ -143,10 +144,8 @@ export const NOTICE_RULES = defineRules([
   },
   {
     name: 'fencing-not-tried',
-    severity: 'notice',
+    ...REMARK,
     fencingSummary: 'configured, but not tested from here',
-    check: false,
-    stopsSwitchover: false,
     find: facts =>
       listActive(facts).flatMap(({ id, fencing: { mistakes, failures, methods, hadoop } }) => {
         if (hadoop && valueOf(failures)?.length === 0 && methods.some(needsHost)) {
@@ -175,10 +174,8 @@ export const NOTICE_RULES = defineRules([
   },
   {
     name: 'service-not-told',
-    severity: 'notice',
+    ...REMARK,
     isAboutSetup: true,
-    check: false,
-    stopsSwitchover: false,
     find: facts =>
       listDaemons(facts).flatMap(({ subject, node, answer }) =>
         node !== undefined || answer.kind !== 'withheld' || isDenied(facts, answer)
@@ -198,10 +195,8 @@ export const NOTICE_RULES = defineRules([
   },
   {
     name: 'journalnode-not-checked',
-    severity: 'notice',
+    ...REMARK,
     isAboutSetup: true,
-    check: false,
-    stopsSwitchover: false,
     find: ({ journalNodes = [] }) =>
       journalNodes.flatMap(({ address, answer }) => {
         const reason = valueOf(answer)?.unchecked
@@ -214,9 +209,7 @@ export const NOTICE_RULES = defineRules([
   },
   {
     name: 'manual',
-    severity: 'notice',
-    check: false,
-    stopsSwitchover: false,
+    ...REMARK,
     find: ({ election, nameservice }) =>
       election !== undefined
         ? []

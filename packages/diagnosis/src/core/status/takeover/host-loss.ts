@@ -234,7 +234,5 @@ function explainMissingLease({ id, controller }: NameNodeFacts): string {
   if (controller?.answer.kind !== 'answered') return `${subject} does not answer`
   if (controller.software?.implementation === 'java')
     return `${subject} is Hadoop's own, which has no lease`
-  return controller.answer.value === null
-    ? `${subject} does not say whether it has a lease`
-    : `${subject} is of a release without the lease`
+  return `${subject} does not say whether it has a lease`
 }

@@ -59,7 +59,7 @@ export function estimateTakeover(
   const electionMs = isLeaderLost ? maxOf(limitsMs) : 0
   const lockGoneMs = electionMs + facts.sessionTimeoutMs + (isAllBaton ? 0 : JAVA_EXPIRY_DELAY_MS)
   const leaseWaitMs = leaseMs + LEASE_MARGIN_MS
-  const fencedMs = canProveSilence(facts, [active, standby])
+  const fencedMs = canProveSilence(facts)
     ? Math.max(lockGoneMs, leaseWaitMs)
     : lockGoneMs + STEP_DOWN_MS + leaseWaitMs
   const catchUp = estimateCatchUp(standby, active)
@@ -87,12 +87,8 @@ export function secondsText(ms: number): string {
  * True if the new controller can prove for how long the old one has been silent. The lease then
  * runs out while the session expires, and not afterwards.
  */
-function canProveSilence(
-  { journalNodes = [] }: NameserviceFacts,
-  nameNodes: readonly NameNodeFacts[],
-): boolean {
-  return (
-    nameNodes.every(({ controller }) => reportOf(controller)?.lease?.marksProbes === true) &&
-    journalNodes.flatMap(({ answer }) => valueOf(answer) ?? []).every(one => one.reportsLeaseProbes)
-  )
+function canProveSilence({ journalNodes = [] }: NameserviceFacts): boolean {
+  return journalNodes
+    .flatMap(({ answer }) => valueOf(answer) ?? [])
+    .every(one => one.reportsLeaseProbes)
 }

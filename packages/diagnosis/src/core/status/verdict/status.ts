@@ -299,8 +299,8 @@ function nameNodeStatus(facts: NameserviceFacts, node: NameNodeFacts): NameNodeS
     ...(node.differences && { differences: node.differences }),
     dataNodeCount: dataNodes?.heardCount ?? null,
     staleDataNodeCount: dataNodes ? dataNodes.liveCount - dataNodes.heardCount : null,
-    isHealthy: isNone(health),
-    isInSafeMode: not(isNone(safeMode)),
+    isHealthy: health.kind === 'answered' ? health.value === '' : null,
+    isInSafeMode: safeMode.kind === 'answered' ? safeMode.value !== '' : null,
     lastTxid: valueOf(lastTxid) ?? null,
     behindTxns: active && !second ? (countMissingEdits(node, active) ?? null) : null,
     ...(node.loadedTxnsPerSecond && { loadedTxnsPerSecond: node.loadedTxnsPerSecond }),
@@ -343,14 +343,6 @@ function fencingStatus({ nameNodes }: NameserviceFacts, id: string): FencingStat
     ...(isUntried && { isUntried }),
     ...(isCheckRefused && { isCheckRefused }),
   }
-}
-
-function isNone(problem: Answer<string>): boolean | null {
-  return problem.kind === 'answered' ? problem.value === '' : null
-}
-
-function not(value: boolean | null): boolean | null {
-  return value === null ? null : !value
 }
 
 function silenceField(facts: NameserviceFacts, answer: Answer<unknown>): Silence {
