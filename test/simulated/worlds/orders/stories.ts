@@ -101,7 +101,7 @@ const withOldCopies = (count, play) => async context => {
   })
   const endMs = sim.now + TRIED_MS
   await sim.runUntil(() => site.oldCopies === undefined || sim.now > endMs)
-  if (site.oldCopies === undefined) return
+  if (site.oldCopies === undefined || site.differsFromHadoop) return
   site.count('a wait for missing edits')
   await operator.stop(...unitsOf(site, 'nameNodes').filter(isUp))
   putBack(right)

@@ -122,6 +122,7 @@ export const orders = {
     await install(operator)
     const standingRules = await findStandingRules(operator)
     await play({ site, operator, order: site.order, parties: daemonsOfParties(operator) })
+    if (site.differsFromHadoop) return
     for (const unit of site.units) operator.start(unit)
     await checkAftermath(operator, standingRules)
     site.count(`story ${story}`)

@@ -25,6 +25,7 @@ export class HarmChecker {
   }
 
   on(seen) {
+    if (this.#site.differsFromHadoop) return
     const harm = this.#findHarm(seen)
     const isRepeated = seen.signal === 'stop' && this.#site.nameNodes.get(seen.node).process.frozen
     if (!isRepeated) this.#site.count(seen.signal ? `signal ${seen.signal}` : seen.kind)
@@ -89,8 +90,12 @@ export class HarmChecker {
 
   /** A NameNode exits with any controller once it has lost most of its JournalNodes. */
   #mayExit({ id, segmentSinceMs }, error) {
-    // This model's writer refuses to leave a gap between the old copies and the edits that it has.
-    if (this.#site.oldCopies && error.kind === 'misuse') return this.#excuse(RISKS.loadedEdits)
+    // Hadoop's NameNode serves with a gap between the old copies and the edits that it has loaded.
+    // This model's writer refuses that, so the rest of the run says nothing about a real site.
+    if (this.#site.oldCopies && error.kind === 'misuse') {
+      this.#site.differsFromHadoop = true
+      return this.#excuse(RISKS.loadedEdits)
+    }
     const isDue = error.kind !== 'fenced' && !this.#site.hasJournalMajority(id, segmentSinceMs)
     return isDue || this.#wasCutOffForLong(id)
   }

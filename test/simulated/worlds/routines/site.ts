@@ -54,6 +54,8 @@ export class Site {
   absences = []
   /** The JournalNodes (`units`) that got old files, and when (`atMs`), until a NameNode becomes active. */
   oldCopies
+  /** True once a NameNode has done what a real one would not, which ends the checks. */
+  differsFromHadoop = false
   /** The last time at which each JournalNode began to serve, by its host. */
   #servingSinceMs = new Map()
   #checker
