@@ -19,6 +19,8 @@ const UNCHECKED_MS = 1000
  */
 export class HarmChecker {
   #site
+  /** The NameNodes' processes against which a fencing method has started. */
+  #fenced = new Set()
 
   constructor(site) {
     this.#site = site
@@ -36,8 +38,10 @@ export class HarmChecker {
     // No NameNode of this world hangs, and Hadoop's controller kills only by a fencing method.
     if (signal === 'kill') return !this.#mayKill(node) && `the ${by} of ${node} killed it`
     if (signal === 'stop') return !this.#mayFreeze(node) && `the ${by} of ${node} froze it`
-    if (kind === 'fenceStarted')
+    if (kind === 'fenceStarted') {
+      this.#fenced.add(this.#site.nameNodes.get(target).process)
       return !this.#mayFence(target) && `${by} fenced ${target}, which would step down`
+    }
     if (kind === 'nameNodeAborted')
       return !this.#mayExit(nameNode, error) && `${nameNode.id} exited: ${error.message}`
     if (kind === 'nameNodeState' && nameNode.state === 'active')
@@ -96,6 +100,9 @@ export class HarmChecker {
       this.#site.differsFromHadoop = true
       return this.#excuse(RISKS.loadedEdits)
     }
+    // A NameNode that wakes up while it is fenced meets the new epoch before the method kills it.
+    if (error.kind === 'fenced' && this.#fenced.has(this.#site.nameNodes.get(id).process))
+      return true
     const isDue = error.kind !== 'fenced' && !this.#site.hasJournalMajority(id, segmentSinceMs)
     return isDue || this.#wasCutOffForLong(id)
   }
