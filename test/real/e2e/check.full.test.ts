@@ -28,6 +28,8 @@ test('baton check on a correct cluster only warns that there is a single server 
   expect(findings.map(({ severity, key }) => `${severity} ${key}`)).toEqual([
     'warning ha.zookeeper.quorum',
     'warning dfs.namenode.shared.edits.dir',
+    // The rig's fencing command has arguments.
+    'notice dfs.ha.fencing.methods',
   ])
   expect(exitCode).toBe(1)
 })
