@@ -1,5 +1,4 @@
 import { Configuration, ConfigurationError, localIdentity, promoteKeys } from '@baton/hadoop'
-import type { ParsedFiles } from '@baton/hadoop'
 import { JournalEpochs } from '@baton/journal'
 import { createLogger, NodeDisk, nodeHttp } from '@baton/runtime/node'
 import { zooKeeperFlags } from '@baton/zkfc'
@@ -20,6 +19,7 @@ import {
   readConfiguration,
 } from '../shared/cluster/load-configuration.ts'
 import { advisingLogger } from '../shared/cluster/advising-logger.ts'
+import { reloadIfChanged } from './reload-configuration.ts'
 import { openEventSink } from '../shared/daemons/event-sink.ts'
 import { logStateOnQuit } from '../shared/daemons/state-report.ts'
 import { createNotifier } from './notify.ts'
@@ -65,12 +65,13 @@ async function runWith(io: CliIo, generic: GenericOptions): Promise<number> {
     ? await createNotifier({ io, generic, conf: own, runtime, nameservice })
     : undefined
   const listeners = [sink, notifier].flatMap(one => one?.listener ?? [])
-  const parsed: ParsedFiles = new Map()
   try {
     return await runZkfc(generic.rest, {
       runtime,
       conf,
-      reload: () => readConfiguration(io, generic, () => {}, { parsed }),
+      reload: reloadIfChanged(runtime.disk, onFile =>
+        readConfiguration(io, generic, () => {}, { onFile }),
+      ),
       hadGenericOptions: hadGenericOptions(generic),
       env: io.env,
       user: userName(io),

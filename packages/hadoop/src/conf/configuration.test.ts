@@ -41,22 +41,6 @@ async function problemsOf(files: Files): Promise<readonly string[]> {
   return (error as ConfigurationError).problems
 }
 
-test('a repeated load parses only the files that have changed', async () => {
-  const parsed = new Map()
-  const loadWith = (value: string) => {
-    const disk = filesDisk({
-      '/c/core-site.xml': configurationXml(property('a', '1')),
-      '/c/hdfs-site.xml': configurationXml(property('b', value)),
-    })
-    return Configuration.load({ directory: '/c', disk, env: {}, parsed })
-  }
-  await loadWith('1')
-  const { root } = parsed.get('/c/core-site.xml')
-  const conf = await loadWith('2')
-  expect([conf.get('a'), conf.get('b')]).toEqual(['1', '2'])
-  expect(parsed.get('/c/core-site.xml').root).toBe(root)
-})
-
 describe('the order in which configuration files are loaded', () => {
   test('the defaults, core-site.xml, hdfs-site.xml and -D options are loaded in that order', async () => {
     const core = property('a', 'core') + property('b', 'core') + property('c', 'core')

@@ -1,7 +1,6 @@
 export * from './advised-commands.ts'
 export * from './advised-tailing.ts'
 export * from './sent-advice.ts'
-export type { ParsedFiles } from './load-configuration.ts'
 export * from './configuration-error.ts'
 export * from './configuration.ts'
 export { getPassword } from './credentials.ts'

@@ -38,9 +38,6 @@ export interface ConfigurationEntry {
 export const INCLUDE_DEPTH_MAX = 16
 export const INCLUDED_FILES_MAX = 256
 
-/** The last text of each file and its elements, by path. */
-export type ParsedFiles = Map<string, { readonly text: string; readonly root: XmlElement }>
-
 /** The files that only some programs use, and that sites often hide from other accounts. */
 export type SpecialFile = 'policy' | 'tlsServer' | 'tlsClient'
 export type ForbiddenFiles = Partial<Record<SpecialFile, ConfigurationProblem>>
@@ -54,8 +51,8 @@ export interface Loaded {
 export interface LoadRequest {
   /** If this user may not read a `SpecialFile`, only `Configuration.requireFile` fails. */
   readonly skipsForbidden?: boolean
-  /** A caller that loads often passes the same map each time, so that only changed files are parsed. */
-  readonly parsed?: ParsedFiles | undefined
+  /** Is told of each file that is looked for, even if it is missing or cannot be read. */
+  readonly onFile?: ((path: string) => void) | undefined
   /** The directory with core-site.xml and hdfs-site.xml. If absent, no site files are read. */
   readonly directory?: string
   /** Additional files to read after the site files (Hadoop's `-conf`). Each must exist. */
@@ -206,7 +203,8 @@ class ConfigurationLoader {
     { special, depth }: Omit<IncludePosition, 'path'>,
   ): Promise<XmlElement | 'broken' | undefined> {
     try {
-      const { disk, intercept } = this.#request
+      const { disk, intercept, onFile } = this.#request
+      onFile?.(path)
       if (depth > 0 && (await disk.stat(path))?.isSpecial) {
         this.problems.add(problemOfFile(path, 'is included, but is no regular file'))
         return 'broken'
@@ -215,11 +213,7 @@ class ConfigurationLoader {
       const bytes = intercept === undefined ? stored : intercept(path, stored)
       if (bytes === undefined) return undefined
       this.files.add(path)
-      const text = decodeXml(bytes)
-      const known = this.#request.parsed?.get(path)
-      const root = known?.text === text ? known.root : parseXml(text)
-      this.#request.parsed?.set(path, { text, root })
-      return root
+      return parseXml(decodeXml(bytes))
     } catch (error) {
       const problem = describeReadError(path, error)
       const isForbidden = error instanceof DiskError && error.code === 'EACCES'

@@ -275,7 +275,7 @@ export interface InputCircumstances {
   /**
    * The time of the last contact with ZooKeeper in the current session. Absent without a session.
    */
-  readonly heardMs?: number
+  readonly heardMs?: number | undefined
   /**
    * The wall-clock time. Unlike the monotonic clock, it advances while the host is suspended. The
    * end of a pause of automatic failover is also a wall-clock time.

@@ -19,7 +19,7 @@ function started(files, exec = undefined) {
       timers.push({ ms, run })
       return () => {}
     },
-    every: () => () => {},
+    now: () => 0,
   }
   const reloaded = new ReloadedFencers({
     runtime: { clock, exec, logger: silentLogger },
@@ -105,8 +105,8 @@ test.each([
 test('reloading the configuration from a hung disk delays fencing by at most 200 ms', async () => {
   const { reloaded, timers } = started(() => new Promise(() => {}))
   const refreshed = reloaded.refresh()
-  expect(timers.map(({ ms }) => ms)).toEqual([200])
-  timers[0].run()
+  expect(timers.map(({ ms }) => ms)).toEqual([5000, 200])
+  timers[1].run()
   await refreshed
 })
 

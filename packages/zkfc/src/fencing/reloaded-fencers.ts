@@ -1,6 +1,6 @@
 import { automaticFailoverKey, ConfigurationError, promoteKeys } from '@baton/hadoop'
 import type { Configuration } from '@baton/hadoop'
-import { DiskError, within } from '@baton/runtime'
+import { DiskError, everyOnBeat, within } from '@baton/runtime'
 import type { Cancel, Runtime } from '@baton/runtime'
 import type { ControllerProblem } from '../reports/report.ts'
 import { BadFencingConfigurationError, FENCING_METHODS_KEY } from './fence-method.ts'
@@ -8,7 +8,7 @@ import { NodeFencer } from './node-fencer.ts'
 
 /*
  * Keeps the fencers in step with the configuration files. The files are read again before each
- * fence, in parallel with the request to step down. They are also read every 5 s, so that
+ * fence, in parallel with the request to step down. They are also checked every 5 s, so that
  * `baton status` follows a change at once, and reports a mistake before it matters. The methods
  * read their scripts and ssh keys on each use.
  *
@@ -61,7 +61,7 @@ export class ReloadedFencers {
     const { reload, runtime } = this.#options
     this.#fencers = fencers
     if (reload === undefined) return
-    this.#stop = runtime.clock.every(INTERVAL_MS, () => void this.#refresh(reload))
+    this.#stop = everyOnBeat(runtime.clock, INTERVAL_MS, () => void this.#refresh(reload))
   }
 
   stop(): void {
@@ -105,8 +105,9 @@ export class ReloadedFencers {
     try {
       const conf = await reload()
       // Skip unchanged files, so that the same problem is not logged again.
-      if (this.#seen !== undefined && changedKeys(this.#seen, conf).length === 0) return
+      const seen = this.#seen
       this.#seen = conf
+      if (conf === seen || (seen !== undefined && changedKeys(seen, conf).length === 0)) return
       const changed = changedKeys(this.#used, conf)
       if (changed.length > 0) {
         const keys = changed.filter(isFencingKey)

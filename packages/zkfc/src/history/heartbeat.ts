@@ -1,4 +1,4 @@
-import { DiskError, readFile, withFile } from '@baton/runtime'
+import { DiskError, everyOnBeat, readFile, withFile } from '@baton/runtime'
 import type { Cancel, Disk, Runtime } from '@baton/runtime'
 import type { Identity, ServiceState } from '@baton/hadoop'
 import type { LastSeen } from '../core/events.ts'
@@ -61,7 +61,7 @@ export class Heartbeat {
 
   begin(): void {
     void this.#beat()
-    this.#cancel = this.#runtime.clock.every(EVERY_MS, () => void this.#beat())
+    this.#cancel = everyOnBeat(this.#runtime.clock, EVERY_MS, () => void this.#beat())
   }
 
   stop(): void {

@@ -160,6 +160,7 @@ export class LeaseIo {
     const { processes, step } = this.#options
     const wasStopped = signal === 'stop' && processes.isStopped(identity, THREADS_PER_SIGNAL)
     const sent = processes.signal(identity, signal)
+    if (signal === 'probe' && sent === 'done') return
     step({ kind: 'signalled', signal, outcome: wasStopped && sent === 'done' ? 'stopped' : sent })
   }
 

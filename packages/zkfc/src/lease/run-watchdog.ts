@@ -9,7 +9,7 @@ import type {
 } from '../core/lease/watchdog.ts'
 import type { LocalProcesses } from '../process/local-processes.ts'
 
-/** The watchdog's message to its controller. It confirms each order, to show that it runs. */
+/** The watchdog's message to its controller. It confirms orders, to show that it runs. */
 export type WatchdogReport =
   | { readonly kind: 'received' }
   | { readonly kind: 'frozen'; readonly freeze: WatchdogFreeze }
@@ -27,6 +27,9 @@ export interface RunningWatchdog {
   onControllerEnded(): void
 }
 
+/** Each confirmation wakes the controller, which looks for one only every 5 s. */
+const CONFIRM_EVERY_MS = 4000
+
 /** Many sites disable IPv6. An IPv6 address then has no route, and the host's other addresses decide. */
 function lacksIpv6({ code }: NetworkError, { host }: Address): boolean {
   return host.includes(':') && (code === 'EADDRNOTAVAIL' || code === 'EAFNOSUPPORT')
@@ -35,6 +38,7 @@ function lacksIpv6({ code }: NetworkError, { host }: Address): boolean {
 /** Runs the watchdog's core in the watchdog's own process. It uses no disk and no name server. */
 export function runWatchdog(io: WatchdogIo): RunningWatchdog {
   const { clock, processes, report } = io
+  let confirmedMs = -Infinity
   const runner = new CoreRunner({
     core: new Watchdog(),
     clock,
@@ -107,6 +111,8 @@ export function runWatchdog(io: WatchdogIo): RunningWatchdog {
   return {
     onOrder(order) {
       runner.step({ kind: 'ordered', order })
+      if (clock.now() < confirmedMs + CONFIRM_EVERY_MS) return
+      confirmedMs = clock.now()
       report({ kind: 'received' })
     },
     onControllerEnded: () => runner.step({ kind: 'controllerEnded' }),

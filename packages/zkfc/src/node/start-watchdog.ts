@@ -1,7 +1,9 @@
 import type { Socket } from 'node:net'
 import { startChild } from '@baton/runtime/node'
+import type { WatchdogOrder } from '../core/lease/watchdog.ts'
+import type { WatchdogReport } from '../lease/run-watchdog.ts'
 import type { StartWatchdog, WatchdogListener } from '../lease/watchdog-link.ts'
-import { readMessages, writeMessage } from './watchdog-messages.ts'
+import { PROCESS_START_MS, readMessages, writeMessage } from './watchdog-messages.ts'
 
 /** The watchdog mostly waits, so it needs few threads and a small young generation. */
 const NODE_FLAGS = ['--max-semi-space-size=1', '--v8-pool-size=1']
@@ -11,11 +13,25 @@ export function createWatchdogStarter(path: string): StartWatchdog {
   return listener => {
     const started = start(path, listener)
     return {
-      send: order => void started.then(child => child && writeMessage(child.input, order)),
+      send: order =>
+        void started.then(child => child && writeMessage(child.input, sinceBoot(order))),
       kill: () => void started.then(child => child?.kill()),
       leave: () => void started.then(child => child?.input.end()),
     }
   }
+}
+
+function sinceBoot(order: WatchdogOrder): WatchdogOrder {
+  if (order.duty === undefined) return order
+  const dueMs = order.duty.dueMs + PROCESS_START_MS
+  const leaseEndMs = order.duty.leaseEndMs + PROCESS_START_MS
+  return { ...order, duty: { ...order.duty, dueMs, leaseEndMs } }
+}
+
+function sinceStart(report: WatchdogReport): WatchdogReport {
+  if (report.kind !== 'frozen' || report.freeze.connectedMs === undefined) return report
+  const connectedMs = report.freeze.connectedMs - PROCESS_START_MS
+  return { ...report, freeze: { ...report.freeze, connectedMs } }
 }
 
 /**
@@ -39,7 +55,7 @@ async function start(
   const child = started.value
   const [input, output, errors] = child.stdio as unknown as readonly [Socket, Socket, Socket]
   let failure: string | undefined
-  readMessages(output, onReport)
+  readMessages<WatchdogReport>(output, report => onReport(sinceStart(report)))
   errors.on('data', text => (failure ??= /^\w*Error\b.*/m.exec(String(text))?.[0]))
   // A pipe breaks only if the watchdog has ended, which `close` reports.
   for (const pipe of [input, output, errors]) pipe.on('error', () => {}).unref()

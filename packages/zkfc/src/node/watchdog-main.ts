@@ -4,12 +4,12 @@ import type { WatchdogOrder } from '../core/lease/watchdog.ts'
 import { runWatchdog } from '../lease/run-watchdog.ts'
 import { closeInheritedDescriptors } from './inherited-descriptors.ts'
 import { createProcLocalProcesses } from './proc-local-processes.ts'
-import { readMessages, writeMessage } from './watchdog-messages.ts'
+import { PROCESS_START_MS, readMessages, writeMessage } from './watchdog-messages.ts'
 
 // The watchdog outlives a killed controller, and must hold no lock that the next one needs.
 closeInheritedDescriptors()
 const watchdog = runWatchdog({
-  clock: nodeClock,
+  clock: { ...nodeClock, now: () => nodeClock.now() + PROCESS_START_MS },
   network: new NodeNetwork(),
   processes: createProcLocalProcesses(),
   report: report => writeMessage(process.stdout, report),

@@ -1,20 +1,14 @@
 /*
  * The controller and its watchdog exchange one line of JSON per message. `nodeClock` counts from
- * the start of each process, so the times in a line count from the host's boot instead. A message
- * that has waited in the pipe then still has the right deadline.
+ * the start of each process, so the times in a line, and the watchdog's clock, count from the host's
+ * boot instead. A message that has waited in the pipe then still has the right deadline.
  */
 import type { Readable, Writable } from 'node:stream'
 
-const PROCESS_START_MS = Number(process.hrtime.bigint()) / 1e6 - performance.now()
-
-/** The fields that are points in time. A duration must not be shifted. */
-const TIMES = ['dueMs', 'leaseEndMs', 'connectedMs']
-
-const shiftTimes = (byMs: number) => (name: string, value: unknown) =>
-  TIMES.includes(name) && typeof value === 'number' ? value + byMs : value
+export const PROCESS_START_MS = Number(process.hrtime.bigint()) / 1e6 - performance.now()
 
 export function writeMessage(output: Writable, message: object): void {
-  output.write(`${JSON.stringify(message, shiftTimes(PROCESS_START_MS))}\n`)
+  output.write(`${JSON.stringify(message)}\n`)
 }
 
 export function readMessages<Message>(
@@ -26,6 +20,6 @@ export function readMessages<Message>(
   input.setEncoding('utf8').on('data', (text: string) => {
     const lines = (rest + text).split('\n')
     rest = lines.pop() ?? ''
-    for (const line of lines) onMessage(JSON.parse(line, shiftTimes(-PROCESS_START_MS)) as Message)
+    for (const line of lines) onMessage(JSON.parse(line) as Message)
   })
 }

@@ -1,6 +1,6 @@
 import { describeStall, HEAP_ADVICE, STALL_SAMPLE_MS } from '@baton/hadoop'
 import type { NameNodeHost, NameNodeSampler, StallCause } from '@baton/hadoop'
-import { sleep, type Runtime } from '@baton/runtime'
+import { beatWithin, sleep, type Runtime } from '@baton/runtime'
 import type { ZkFailoverController } from '../core/controller/zk-failover-controller.ts'
 import type { StallRecord } from '../core/events.ts'
 import type { EventSender } from '../history/event-sender.ts'
@@ -30,14 +30,15 @@ export class StallWatch {
     const { core, runtime, sampler, process } = this.#options
     const { signal } = this.#stopped
     while (!signal.aborted) {
-      const next = sleep(runtime.clock, STALL_SAMPLE_MS, signal)
+      const nowMs = runtime.clock.now()
+      const next = sleep(runtime.clock, beatWithin(nowMs, STALL_SAMPLE_MS) - nowMs, signal)
       const { reported } = core.nameNode
       const isActive = this.#current ? reported !== 'standby' : reported === 'active'
-      const isWorkMeasured = core.health.leftMsAt(runtime.clock.now()) !== null
+      const isWorkMeasured = core.health.leftMsAt(nowMs) !== null
       const isStepDownNear = core.health.watch.isStandstillLong
       // The core would take an unread call of a frozen NameNode for a client's, and the work on our
       // requests for progress of a transition.
-      const isInTransition = core.health.watch.transitionAt(runtime.clock.now()) !== null
+      const isInTransition = core.health.watch.transitionAt(nowMs) !== null
       if (core.lease.isFrozen || isInTransition) sampler.suspend()
       else await sampler.observe({ isActive, isWorkMeasured, isStepDownNear, host: process.host })
       if (!signal.aborted) this.#record(isInTransition)

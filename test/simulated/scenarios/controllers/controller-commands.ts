@@ -39,7 +39,8 @@ export async function openControllers(text) {
   })
   const { sim, nameNodes, controllers, runningNameNodes, runningControllers } = cluster
   await cluster.start()
-  await sim.runFor(3000)
+  // Each scenario begins just after a health check.
+  await sim.runFor(3120)
   for (const slot of cluster.slots) slot.supervised = slot === cluster.writer
   told.length = 0
 

@@ -1,6 +1,6 @@
 import { tmpdir } from 'node:os'
 import { resolve } from 'node:path'
-import { Configuration, type ConfigurationProblem, type ParsedFiles } from '@baton/hadoop'
+import { Configuration, type ConfigurationProblem } from '@baton/hadoop'
 import { visibleText, type Disk } from '@baton/runtime'
 import { connectToDemo } from '@baton/demo/running'
 import { unknownKeyWarnings } from '@baton/diagnosis/settings'
@@ -59,7 +59,10 @@ export async function readConfiguration(
   io: CliIo,
   options: Named,
   warn: Warn,
-  { parsed, account }: { readonly parsed?: ParsedFiles; readonly account?: string | undefined },
+  {
+    onFile,
+    account,
+  }: { readonly onFile?: (path: string) => void; readonly account?: string | undefined },
 ): Promise<Configuration> {
   const { disk } = await io.runtime()
   const paths = await findConfiguration(disk, io, options)
@@ -73,7 +76,7 @@ export async function readConfiguration(
       'java.io.tmpdir': tmpdir(),
     },
     warn,
-    parsed,
+    onFile,
     skipsForbidden: true,
     ...paths,
     origin: { ...originOf(io, paths), account },

@@ -18,12 +18,23 @@ const FOR_COMMANDS = [
 const FOR_DAEMONS = [
   ...SMALL_YOUNG_GENERATION,
   '--no-concurrent-array-buffer-sweeping',
-  // The optimizing compilers take 14 MB on Node 24, and a process that mostly waits gains little.
+  // This compiler would take 15 MB on Node 24, and a process that mostly waits gains little.
   '--no-turbofan',
-  '--no-maglev',
+]
+/**
+ * The lighter compiler saves a daemon a third of its processor time, for 10 MB. By default it waits for
+ * 500 calls, which takes hours for a function that runs once in a survey. Node 20 lacks these flags.
+ */
+const EARLY_MAGLEV = [
+  '--invocation-count-for-maglev=10',
+  '--minimum-invocations-after-ic-update=10',
 ]
 
 /** Implements `CliIo.saveMemory`. */
 export function saveMemory(kind: 'daemon' | 'command'): void {
-  setFlagsFromString((kind === 'daemon' ? FOR_DAEMONS : FOR_COMMANDS).join(' '))
+  const forDaemons = [
+    ...FOR_DAEMONS,
+    ...(process.versions.node.startsWith('24.') ? EARLY_MAGLEV : []),
+  ]
+  setFlagsFromString((kind === 'daemon' ? forDaemons : FOR_COMMANDS).join(' '))
 }

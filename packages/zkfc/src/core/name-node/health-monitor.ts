@@ -1,4 +1,4 @@
-import { unreachable } from '@baton/runtime'
+import { beatWithin, unreachable } from '@baton/runtime'
 import type { ServiceState } from '@baton/hadoop'
 import type { HealthState } from '../events.ts'
 import type { ActiveProcess } from './active-process.ts'
@@ -13,8 +13,8 @@ import type { StepContext } from '../step-context.ts'
 /*
  * Monitors the health of the local NameNode (Java: HealthMonitor).
  *
- * On one connection it calls `getServiceStatus` and `monitorHealth`, then waits for the check
- * interval. After the verdict "not responding" it is in the phase `down` between attempts.
+ * On one connection it calls `getServiceStatus` and `monitorHealth`, then waits for at most the
+ * check interval. After the verdict "not responding" it is in the phase `down` between attempts.
  *
  *   off -> connecting -> status -> health -> pausing -> status ...
  *              ^                                 |
@@ -327,7 +327,7 @@ export class HealthMonitor implements TransitionListener {
   #pause(): void {
     this.state.phase = 'pausing'
     this.state.waiting = 0
-    this.state.dueMs = this.#context.now + this.#settings.checkIntervalMs
+    this.state.dueMs = beatWithin(this.#context.now, this.#settings.checkIntervalMs)
   }
 
   #heard(): void {

@@ -146,6 +146,15 @@ describe('killing a hung active NameNode', () => {
     disks: [{ name: '8:0', finishedCount: 7, waitingCount: 0 }],
   }
 
+  test('a health call that waits for a dead disk is judged at the limit, although the sample that went with it shows no wait', () => {
+    const askedMs = SETTLED_MS + SETTINGS.checkIntervalMs
+    const disks = [{ name: '8:0', finishedCount: 7, waitingCount: 1 }]
+    beside.answers = silent
+    beside.sample = nowMs => ({ disks, diskWaits: nowMs > askedMs ? ['5/1'] : [] })
+    beside.run(20_000)
+    expect(beside.endedAt).toBe(askedMs + SETTINGS.hungLimitMs)
+  })
+
   test.each([
     ['is stopped', { isStopped: true }],
     ['waits for a frozen file system', frozenDisk],
@@ -243,7 +252,7 @@ describe('what the samples cost the NameNode', () => {
 
   test('thread dumps end if they show no deadlock, so that they do not make a silent NameNode look busy', () => {
     beside.answers = silent
-    beside.sample = () => ({ cpuMs: beside.asked.dumps * 400 })
+    beside.sample = () => ({ cpuMs: beside.asked.dumps * 350 })
     beside.run(48_500)
     expect(beside.asked.dumps).toBe(1)
     expect(beside.verdicts).toEqual(['notResponding: silence @46'])

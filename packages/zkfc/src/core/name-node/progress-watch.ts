@@ -1,5 +1,5 @@
 import { sentAdvice, type ProgressSample } from '@baton/hadoop'
-import { minOf } from '@baton/runtime'
+import { beatWithin, minOf } from '@baton/runtime'
 import type { EventDetails } from '../events.ts'
 import { GAP_MAX_MS, isComputing, isStuck, judgeSilence } from './hang-verdict.ts'
 import type { NameNodeSample } from './hang-verdict.ts'
@@ -390,6 +390,9 @@ export class ProgressWatch {
     }
     if (what === 'namespace') Object.assign(s, { namespaceId: 0, dumpsMs: [] })
     s.outstanding[what] = Infinity
+    // The sample that the request has brought forward joins the next health check.
+    if (this.#sinceMs === Infinity && sinceMs < Infinity)
+      s.sampleDueMs = Math.min(s.sampleDueMs, beatWithin(this.#context.now, SAMPLE_INTERVAL_MS))
     if (s.reported === null || this.#sinceMs === sinceMs) return
     s.reported = null
     s.isKillPending = false
@@ -469,9 +472,13 @@ export class ProgressWatch {
     return this.#context.now - Math.min(health, namespace) >= SAMPLE_INTERVAL_MS
   }
 
+  /** The routine sample that goes with a request cannot show yet what that request waits for. */
   get #samplesOfSilence(): readonly NameNodeSample[] {
     const sinceMs = this.#sinceMs
-    return this.state.samples.filter(({ atMs }) => atMs >= sinceMs)
+    return this.state.samples.filter(
+      ({ atMs, diskWaits }) =>
+        atMs >= sinceMs + (diskWaits.length > 0 ? 0 : SAMPLE_INTERVAL_MS / 2),
+    )
   }
 
   /**

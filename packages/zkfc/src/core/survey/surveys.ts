@@ -1,4 +1,4 @@
-import { minOf } from '@baton/runtime'
+import { beatWithin, minOf } from '@baton/runtime'
 import type { StepContext } from '../step-context.ts'
 import type { Purpose, Surveyed, Wanted } from './facts.ts'
 
@@ -19,7 +19,7 @@ export class Surveys {
   /** Plans a survey, unless that purpose has one already. */
   ask(purpose: Purpose, wanted: Wanted, afterMs = 0): void {
     if (this.#planned.has(purpose)) return
-    this.#planned.set(purpose, { wanted, dueMs: this.#context.now + afterMs })
+    this.#planned.set(purpose, { wanted, dueMs: beatWithin(this.#context.now, afterMs) })
   }
 
   /** Starts the planned survey of that purpose now, unless it runs already. */
