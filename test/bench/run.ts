@@ -14,6 +14,7 @@ import { benchJournal, JOURNAL_FIGURES } from './journal.ts'
 import { benchLarge, LARGE_FIGURES } from './large/large.ts'
 import { benchMixedLoads, MIXED_FIGURES } from './mixed/mixed.ts'
 import { benchPods, POD_WORKS } from './pods.ts'
+import { benchRest, REST_FIGURES } from './rest.ts'
 import { benchRouters, ROUTER_SIDES } from './routers.ts'
 import { benchSecured, SECURED_FIGURES } from './secured.ts'
 import { benchWaiting, WAITING_FIGURES } from './waiting.ts'
@@ -113,11 +114,18 @@ bench('large', LARGE_FIGURES, benchLarge, 1, wholeNumber)
     join(tmpdir(), `baton-large-${Date.now()}.jsonl`),
   )
 
+const checkout = folder => resolve(process.env['INIT_CWD'] ?? '', folder)
 const BASELINE = [
   '--baseline <folder>',
   "compare with the Baton of this bundled checkout instead of Java's programs",
-  folder => resolve(process.env['INIT_CWD'] ?? '', folder),
+  checkout,
 ] as const
+
+bench('rest', REST_FIGURES, benchRest, 3)
+  .description("each daemon's processor time and memory in a quiet cluster with real NameNodes")
+  .option('--seconds <count>', 'the length of a run', positiveNumber, 60)
+  .option('--warm-up-seconds <count>', 'the wait before the first run', wholeNumber, 180)
+  .option('--baseline <folder>', 'also measure the Baton of this bundled checkout', checkout)
 
 bench('waiting', WAITING_FIGURES, benchWaiting, 21)
   .description(
