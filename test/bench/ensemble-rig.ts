@@ -7,8 +7,7 @@ import { Ensemble, loopbackFabric, serversOf } from '../support/ensemble.ts'
 import { runLoad } from '../support/load/load.ts'
 import type { LoadKind, LoadOptions, LoadResult } from '../support/load/load.ts'
 import { PauseClient } from '../support/load/pause-client.ts'
-import { temporaryDirectory } from '../support/paths.ts'
-import { withBuild } from './side.ts'
+import { temporaryDirectory, withBuild } from '../support/paths.ts'
 
 /** Java runs with 1 GB of heap and the default garbage collector. */
 const JAVA_FLAGS: readonly string[] = ['-Xmx1g']

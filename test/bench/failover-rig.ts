@@ -60,7 +60,8 @@ export class FailoverRig {
    * Replaces both failover controllers with new ones of the given kind (Baton's or Hadoop's), and
    * returns the id of the active NameNode.
    */
-  async controllers(kind: ControllerKind): Promise<NameNodeId> {
+  async controllers(kind: ControllerKind, build?: string): Promise<NameNodeId> {
+    this.cluster.controllerBuild = build
     for (const id of IDS) await this.cluster.controllers.get(id)?.kill()
     await until('the old lock is gone', async () => (await this.lock.read()) === undefined)
     for (const id of IDS) {

@@ -1,9 +1,9 @@
-import { readFileSync } from 'node:fs'
-import { setTimeout as sleep } from 'node:timers/promises'
-import { cpuMsOf, mustRun, Teardown, until } from '../support/child.ts'
+import { Teardown, until } from '../support/child.ts'
 import type { ControllerKind, NameNodeId } from '../support/hadoop-cluster.ts'
 import type { Realm } from '../support/kerberos-cluster.ts'
 import { FailoverRig, otherThan } from './failover-rig.ts'
+import { baselineOf, OURS } from './side.ts'
+import type { Side } from './side.ts'
 import { formatMeasured } from './statistics.ts'
 import type { Measured } from './statistics.ts'
 
@@ -12,7 +12,7 @@ import type { Measured } from './statistics.ts'
  */
 interface Figure {
   readonly name: string
-  readonly unit: 'ms' | 'MB'
+  readonly unit: 'ms'
   readonly goal: string
   readonly measure: (rig: FailoverRig, kind: ControllerKind, active: NameNodeId) => Promise<number>
 }
@@ -104,43 +104,6 @@ const FIGURES: Readonly<Record<string, Figure>> = {
       return performance.now() - from
     },
   },
-  memory: {
-    name: 'controller memory after 20 s at rest',
-    unit: 'MB',
-    goal: '75 MB',
-    async measure(rig, _kind, active) {
-      await sleep(20_000)
-      return rig.controller(active).residentBytes() / 1_000_000
-    },
-  },
-  watchdogMemory: {
-    name: "the watchdog's own memory after 20 s at rest",
-    unit: 'MB',
-    goal: '15 MB',
-    async measure(rig, kind, active) {
-      if (kind === 'java') return 0
-      await sleep(20_000)
-      const status = readFileSync(`/proc/${await watchdogOf(rig, active)}/status`, 'utf8')
-      return (Number(/^RssAnon:\s+(\d+) kB/m.exec(status)[1]) * 1024) / 1_000_000
-    },
-  },
-  watchdogCpu: {
-    name: "the watchdog's processor time in 20 s at rest",
-    unit: 'ms',
-    goal: '50 ms',
-    async measure(rig, kind, active) {
-      if (kind === 'java') return 0
-      await sleep(2000)
-      const pid = await watchdogOf(rig, active)
-      const beforeMs = cpuMsOf(pid)
-      await sleep(20_000)
-      return cpuMsOf(pid) - beforeMs
-    },
-  },
-}
-
-async function watchdogOf(rig: FailoverRig, id: NameNodeId): Promise<number> {
-  return Number(await mustRun(['pgrep', '-P', String(rig.controller(id).pid), '-f', 'watchdog.js']))
 }
 
 export const FAILOVER_FIGURES: readonly string[] = Object.keys(FIGURES)
@@ -150,6 +113,8 @@ export interface FailoverBenchOptions {
   readonly only: readonly string[]
   /** The Kerberos realm. By default the cluster does not use Kerberos. */
   readonly realm?: Realm
+  /** The checkout whose controllers take the place of Hadoop's. */
+  readonly baseline?: string
 }
 
 /**
@@ -157,7 +122,8 @@ export interface FailoverBenchOptions {
  * ZooKeeper server.
  */
 export async function benchFailover(options: FailoverBenchOptions): Promise<string> {
-  return formatMeasured(await measureFailovers(options))
+  const table = formatMeasured(await measureFailovers(options))
+  return options.baseline === undefined ? table : table.replace('stock Java', 'baseline')
 }
 
 export async function measureFailovers(
@@ -172,7 +138,7 @@ export async function measureFailovers(
     for (const name of names) {
       const figure = FIGURES[name]
       if (figure === undefined) throw new RangeError(`no figure ${name}`)
-      rows.push(await take(rig, figure, options.runs))
+      rows.push(await take(rig, figure, baselineOf(options.baseline), options.runs))
       process.stderr.write(`${formatMeasured(rows.slice(-1)).split('\n').at(-1)}\n`)
     }
     return rows
@@ -199,15 +165,20 @@ async function warm(rig: FailoverRig): Promise<void> {
   await rig.active(to)
 }
 
-async function take(rig: FailoverRig, figure: Figure, runs: number): Promise<Measured> {
-  const taken: Record<ControllerKind, number[]> = { java: [], baton: [] }
+async function take(
+  rig: FailoverRig,
+  figure: Figure,
+  other: Side,
+  runs: number,
+): Promise<Measured> {
+  const taken = new Map<Side, number[]>([other, OURS].map(side => [side, []]))
   for (let run = 0; run < runs; run++) {
-    for (const kind of ['java', 'baton'] as const) {
-      const active = await rig.controllers(kind)
-      taken[kind].push(await figure.measure(rig, kind, active))
-      process.stderr.write(`${figure.name}: ${kind} ${Math.round(taken[kind].at(-1) ?? 0)}\n`)
+    for (const [side, values] of taken) {
+      const active = await rig.controllers(side.kind, side.build)
+      values.push(await figure.measure(rig, side.kind, active))
+      process.stderr.write(`${figure.name}: ${side.name} ${Math.round(values.at(-1))}\n`)
     }
   }
   const { name, unit, goal } = figure
-  return { name, unit, goal, java: taken.java, baton: taken.baton }
+  return { name, unit, goal, java: taken.get(other), baton: taken.get(OURS) }
 }

@@ -7,11 +7,10 @@ import type { Child } from '../support/child.ts'
 import { nameNodeLogIn } from '../support/hadoop-cluster.ts'
 import { javaCommand, MAIN } from '../support/java.ts'
 import type { JournalNodeKind } from '../support/journal-node-process.ts'
-import { BATON, temporaryDirectory } from '../support/paths.ts'
+import { BATON, temporaryDirectory, withBuild } from '../support/paths.ts'
 import { writeSite } from '../support/site.ts'
 import type { SiteKeys } from '../support/site.ts'
 import { unitEnvironment } from '../support/systemd-unit.ts'
-import { withBuild } from './side.ts'
 
 const HOST = '127.0.0.1'
 const CLOCK_TICKS_PER_SECOND = 100

@@ -87,10 +87,6 @@ bench('pods', POD_WORKS, benchPods, 3).description(
   "what a pod on Kubernetes waits when the active NameNode's node is lost; needs root",
 )
 
-bench('failover', FAILOVER_FIGURES, benchFailover, 10).description(
-  'controllers that are restarted, stopped or queried, beside real NameNodes',
-)
-
 function dataNodeCount(text) {
   if (wholeNumber(text) >= 3) return Number(text)
   throw new InvalidArgumentError('Each block has three replicas, so the number must be 3 or more.')
@@ -126,6 +122,10 @@ bench('rest', REST_FIGURES, benchRest, 3)
   .option('--seconds <count>', 'the length of a run', positiveNumber, 60)
   .option('--warm-up-seconds <count>', 'the wait before the first run', wholeNumber, 180)
   .option('--baseline <folder>', 'also measure the Baton of this bundled checkout', checkout)
+
+bench('failover', FAILOVER_FIGURES, benchFailover, 10)
+  .description('controllers that are restarted, stopped or queried, beside real NameNodes')
+  .option(...BASELINE)
 
 bench('waiting', WAITING_FIGURES, benchWaiting, 21)
   .description(

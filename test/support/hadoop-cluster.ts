@@ -10,7 +10,7 @@ import { javaCommand, MAIN, QUICK_JAVA } from './java.ts'
 import { JournalNodeProcess } from './journal-node-process.ts'
 import type { JournalNodeKind } from './journal-node-process.ts'
 import { NameNodeProbe } from './name-node-probe.ts'
-import { BATON, temporaryDirectory } from './paths.ts'
+import { BATON, temporaryDirectory, withBuild } from './paths.ts'
 import { NAMESERVICE, placeKeys, writeSite } from './site.ts'
 import type { SiteKeys } from './site.ts'
 import { startCoordination } from './zookeeper.ts'
@@ -122,6 +122,8 @@ export class HadoopCluster {
   readonly controllers = new Map<NameNodeId, Child>()
   /** The JournalNodes by their index, from 0 to 2. */
   readonly journalNodes = new Map<number, JournalNodeProcess>()
+  /** The checkout from which Baton's controllers are started. The default is this one. */
+  controllerBuild: string | undefined
   #starts = 0
 
   private constructor(
@@ -356,7 +358,7 @@ export class HadoopCluster {
   startController(kind: ControllerKind, id: NameNodeId, extra: readonly string[] = []): Child {
     const command =
       kind === 'baton'
-        ? [...BATON, 'zkfc', ...this.#batonOptions(id), ...extra]
+        ? withBuild([...BATON, 'zkfc', ...this.#batonOptions(id), ...extra], this.controllerBuild)
         : this.#javaCommand('zkfc', id, extra)
     const child = this.#spawn(`zkfc-${id}`, id, command)
     this.controllers.set(id, child)
