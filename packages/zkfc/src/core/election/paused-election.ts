@@ -250,9 +250,10 @@ export class PausedElection implements SessionUser {
     return !this.#isOursActive && (isByHand || isLost)
   }
 
+  /** A confirmed step-down is newer than the last health check. */
   get #isOursActive(): boolean {
-    const { pauses, nameNode } = this.#parts
-    return nameNode.isActive && !pauses.mayHaveMovedRole(nameNode.observed)
+    const { isActive, observed } = this.#parts.nameNode
+    return isActive && !observed.isInactive && !this.#parts.pauses.mayHaveMovedRole(observed)
   }
 
   /** Handles the result of a query to another NameNode or controller. */
