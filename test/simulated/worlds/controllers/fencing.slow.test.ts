@@ -1,4 +1,4 @@
-import { afterEach, expect, test } from 'vitest'
+import { afterEach, expect, test, vi } from 'vitest'
 import { Cluster } from './cluster.ts'
 import { JOURNAL_HOSTS } from './journal-quorum.ts'
 import { HINDRANCES, TakeoverCluster } from './takeover-cluster.ts'
@@ -69,9 +69,14 @@ test.each([
   await hinder()
   const reconnect = cluster.cutOff(['nn1'])
   await sim.runFor(18_000)
+  expect(methodRuns).toEqual([])
+  // Either controller may get the lock now. If nn2 exits in its activation, it is fenced itself.
+  const observe = vi.spyOn(cluster, 'observe')
   reconnect()
   await sim.runFor(45_000)
-  expect([methodRuns, nn1.alive, nn1.frozen]).toEqual([[], true, false])
+  const fences = observe.mock.calls.flat().filter(({ kind }) => kind === 'fenceStarted')
+  expect(fences.map(({ target }) => target)).not.toContain('nn1')
+  expect([nn1.alive, nn1.frozen]).toEqual([true, false])
   expect(cluster.activeNameNodes()).toHaveLength(1)
 })
 
