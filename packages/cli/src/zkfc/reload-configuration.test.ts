@@ -6,7 +6,7 @@ import { NodeDisk } from '@baton/runtime/node'
 import { expect, onTestFinished, test } from 'vitest'
 import { reloadIfChanged } from './reload-configuration.ts'
 
-test('the configuration is loaded again only when a file changes, appears or is broken', async () => {
+test('the configuration is loaded again only by force, or when a file changes, appears or is broken', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'baton-reload-'))
   onTestFinished(() => rmSync(directory, { recursive: true }))
   const write = (name, value) =>
@@ -21,6 +21,7 @@ test('the configuration is loaded again only when a file changes, appears or is 
   write('core-site.xml', 'first')
   await reload()
   expect(await reload()).toBe(await reload())
+  expect(await reload()).not.toBe(await reload(true))
 
   write('core-site.xml', 'changed')
   expect((await reload()).get('a')).toBe('changed')

@@ -26,13 +26,16 @@ const WAIT_LIMIT_MS = 200
 const READ_AT_START =
   /^(?:ha\.|dfs\.ha\.(?!fencing\.|tail-edits\.)|baton\.(?:zkfc|events)\.|dfs\.(?:nameservices|nameservice\.id|internal\.nameservices|cluster\.administrators)$|dfs\.namenode\.(?:shared\.edits\.dir|(?:service|lifeline\.)?rpc-|https?-)|hadoop\.security\.|ipc\.client\.connect\.timeout$)/
 
+/** Unless `isForced`, it may skip files that look unchanged, as they can for a minute on NFS. */
+export type Reload = (isForced?: boolean) => Promise<Configuration>
+
 export interface ReloadedFencersOptions {
   readonly runtime: Runtime
   readonly environment: Readonly<Record<string, string>>
   /** The configuration at startup. */
   readonly conf: Configuration
   /** Reads the configuration files again. If undefined, they are never reloaded. */
-  readonly reload: (() => Promise<Configuration>) | undefined
+  readonly reload: Reload | undefined
   readonly nameserviceId: string
   /** Is called when changed fencing keys have come into use. */
   readonly onChanged?: () => void
@@ -92,7 +95,8 @@ export class ReloadedFencers {
   refresh(): Promise<void> | undefined {
     const { reload, runtime } = this.#options
     if (reload === undefined) return undefined
-    return within(runtime.clock, WAIT_LIMIT_MS, this.#refresh(reload))
+    const read = this.#refresh(() => reload(true))
+    return within(runtime.clock, WAIT_LIMIT_MS, read)
   }
 
   #refresh(reload: () => Promise<Configuration>): Promise<void> {

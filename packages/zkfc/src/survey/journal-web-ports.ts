@@ -27,7 +27,9 @@ export async function isWebPortClosed(
   { url, address }: JournalWebPort,
 ): Promise<boolean> {
   let isReached = false
-  const web = { access, url, onReached: () => void (isReached = true) }
+  // A firewall that refuses new connections usually lets an open one live.
+  const unshared = { ...access, idleConnections: undefined }
+  const web = { access: unshared, url, onReached: () => void (isReached = true) }
   const { failure } = await readBean(web, journalNodeBean('JournalNodeInfo'), ATTEMPT_MS)
   if (isReached || failure === undefined) return false
   try {
