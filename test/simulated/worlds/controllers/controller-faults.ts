@@ -265,7 +265,7 @@ export const CONTROLLER_FAULTS = {
   unhealthy: c => {
     const node = c.world.runningNameNodes.get(anyNode(c))
     node?.setSafeMode(true)
-    c.undoAfter(sampleMs(c.random), () => node?.setSafeMode(false))
+    c.undoAfter(sampleMs(c.random), () => node?.setSafeMode(c.world.oldImage.isHeldBy(node)))
     return node !== undefined
   },
   askFailover: c => {

@@ -39,6 +39,11 @@ export class OldImage {
     this.#cluster.observe({ kind: 'newerBlocksFound', node: id })
   }
 
+  /** True if that NameNode protects newer blocks, so that Hadoop would refuse `-safemode leave`. */
+  isHeldBy(nameNode) {
+    return this.hasNewerBlocks && nameNode === this.#starting
+  }
+
   /** The operator gives the blocks up, or brings the right image. */
   end() {
     this.hasNewerBlocks = false
