@@ -18,8 +18,8 @@ import {
   type ServerAccess,
 } from './member-sessions.ts'
 import { compareLeaders, readZxidAfterSync, type ReadZxid, type Relation } from './same-leader.ts'
-import { zxidOf } from '../../core/facts/answers.ts'
-import { findLeaderWithoutClients, isServing } from '../../core/standing/server.ts'
+import { valueOf, zxidOf } from '../../core/facts/answers.ts'
+import { isServing, markLeaderWithoutClients } from '../../core/standing/server.ts'
 import { chooseConfig } from '../../core/status/evidence/leader-list.ts'
 import { confirmList } from './server-sessions.ts'
 
@@ -111,9 +111,13 @@ async function askMembers(
     return member.address === '' && !areAllNamed ? { ...member, isUnknown: true } : member
   })
   const members = await Promise.all(asked)
-  const leader = findLeaderWithoutClients(members.filter(({ votes }) => votes))
-  const mark = (one: ListedServer) => (one === leader ? { ...one, leadsWithoutClients: true } : one)
-  return { list, members: members.map(mark) }
+  const voters = members.filter(({ votes }) => votes)
+  const others = access.named.filter(
+    named => !members.some(({ address }) => address === formatAddress(named)),
+  )
+  const needed = voters.some(({ answer }) => valueOf(answer) === null) ? others : []
+  const unlisted = await Promise.all(needed.map(one => askCoordinationServer(access.runtime, one)))
+  return { list, members: markLeaderWithoutClients(members, voters, unlisted) }
 }
 
 /** During a rolling restart the servers may report different memberships, so the leader's counts. */

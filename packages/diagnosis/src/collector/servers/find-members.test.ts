@@ -105,3 +105,16 @@ test("an observer that only the leader's list names is a member, if its line has
   }
   expect(hostsOf((await find('h1 h2', config, running)).members)).toBe('h1 h2 h3')
 })
+
+test('an observer that a follower no longer lists is not looked for', async () => {
+  const config = `${lines('h1 h2 h3?')};2181`
+  const running = { h1: serving(1, config, 'leader'), h2: serving(2, lines('h1 h2')) }
+  expect(hostsOf((await find('h1 h2', config, running)).members)).toBe('h1 h2')
+})
+
+test('a leader without clients does not count while a server that only it may list is down', async () => {
+  const h1 = { ...NOT_SERVING, leadsWithoutClients: true }
+  const running = { h1, h2: serving(2, THREE), h3: serving(3, THREE) }
+  const { members } = await find('h1 h2 h3 h4', THREE, running)
+  expect(members.map(modeOf)).toEqual([undefined, 'follower', 'follower'])
+})

@@ -5,9 +5,8 @@ import { isUnresolved, portOf } from '../../core/facts/answers.ts'
 import type { CoordinationServerFacts } from '../../core/facts/facts.ts'
 import type { MemberList, Places } from '../../core/facts/member-list.ts'
 import { findLeadersList } from '../../core/spare/lists.ts'
-import { findLeaderWithoutClients } from '../../core/standing/server.ts'
+import { markLeaderWithoutClients } from '../../core/standing/server.ts'
 import {
-  configOf,
   findVoter,
   guessClientAddress,
   hasClientsNames,
@@ -15,6 +14,7 @@ import {
   listServerLists,
   placeServer,
 } from '../../core/status/evidence/server-lists.ts'
+import { configOf, ruleOf } from '../../core/status/evidence/leader-list.ts'
 import { locate } from '../hosts/shared-hosts.ts'
 
 type Servers = readonly CoordinationServerFacts[]
@@ -40,14 +40,11 @@ export async function findMembers(
   const found = await addListed(runtime, asked, config, ask)
   const places = await locateServers(runtime, found, config)
   const seats = findLeadersList(listServerLists(found, config, places))?.addresses ?? []
-  const leader = findLeaderWithoutClients(
+  const servers = markLeaderWithoutClients(
+    found,
     seats.map(seat => found.find(one => one.address === seat)),
-  )
-  const servers = found.map(server =>
-    server === leader || server.leadsWithoutClients
-      ? { ...server, leadsWithoutClients: true, own: NO_CLIENTS }
-      : server,
-  )
+    found.filter(one => !seats.includes(one.address)),
+  ).map(server => (server.leadsWithoutClients ? { ...server, own: NO_CLIENTS } : server))
   const lists = listServerLists(servers, config, places)
   const list = findLeadersList(lists)
   const being = (place: ReturnType<typeof placeServer>): Servers =>
@@ -63,7 +60,10 @@ async function addListed(
   ask: Ask,
 ): Promise<Servers> {
   const places = await locateServers(runtime, asked, config)
-  const lines = listLines(asked, config).filter(line => !line.observer || line.clientAddress)
+  const isInAll = (sid: number) => asked.every(one => ruleOf(one)?.servers.has(sid) !== false)
+  const lines = listLines(asked, config).filter(
+    line => !line.observer || (line.clientAddress && isInAll(line.sid)),
+  )
   const isAsked = (address: string): boolean => asked.some(one => one.address === address)
   // One name may stand for all servers, in the DNS or at a load balancer.
   const named = asked.length === 1 && lines.length > 1 ? [] : asked

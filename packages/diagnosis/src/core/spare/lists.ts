@@ -16,11 +16,6 @@ export function describeList(list: MemberList): string {
   return [...list.addresses.toSorted(), ...weightsIn(list)].join(', ')
 }
 
-/** True if both lists should be equal. A controller may well know only some of the servers. */
-export function isComparable(one: MemberList, other: MemberList): boolean {
-  return one.part === other.part && (one.party === 'server') === (other.party === 'server')
-}
-
 /** Groups the known lists by their description. */
 export function groupLists(
   lists: readonly MemberList[],
@@ -31,9 +26,11 @@ export function groupLists(
   )
 }
 
-/** True if parties that should have the same list as `list` are seen to disagree. */
+/** True if parties that should have the same list disagree. A controller may know only some servers. */
 export function isDisputed(list: MemberList, all: readonly MemberList[]): boolean {
-  return groupLists(all.filter(one => isComparable(one, list))).size > 1
+  const ofPart = all.filter(({ part }) => part === list.part)
+  const alike = ofPart.filter(({ party }) => (party === 'server') === (list.party === 'server'))
+  return groupLists(alike).size > 1
 }
 
 /** Returns the list of the ensemble's leader, or else that of a follower. */

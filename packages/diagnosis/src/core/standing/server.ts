@@ -45,22 +45,27 @@ export function isServing(server: CoordinationServerFacts): boolean {
 }
 
 /**
- * Finds a leader with `leaderServes=no` among all voters of a list. An undefined one was not asked.
+ * Marks a leader with `leaderServes=no` among all voters of a list. An undefined one was not asked.
  * Apache's answers exactly like a server without a leader. But followers serve only while they have a
- * leader, so it is known if no other voter could be that leader.
+ * leader, so it is known if no other voter could be that leader. It tells no list, so it does not
+ * count while an `unlisted` server is down, which its own list may have.
  */
-export function findLeaderWithoutClients<T extends CoordinationServerFacts>(
+export function markLeaderWithoutClients<T extends CoordinationServerFacts>(
+  servers: readonly T[],
   voters: readonly (T | undefined)[],
-): T | undefined {
+  unlisted: readonly CoordinationServerFacts[],
+): readonly T[] {
   const mayLead = (voter: T | undefined): boolean =>
     voter === undefined ||
     isLeader(voter) ||
     !(modeOf(voter) || isRefused(voter.answer) || voter.isBlank || voter.isReceivingSnapshot)
   const [leader, ...rivals] = voters.filter(mayLead)
   const hasFollower = voters.some(voter => voter && modeOf(voter) === 'follower')
-  return hasFollower && rivals.length === 0 && leader && valueOf(leader.answer) === null
-    ? leader
-    : undefined
+  const isFound = hasFollower && rivals.length === 0 && leader && valueOf(leader.answer) === null
+  const leadsWithoutClients = unlisted.every(one => one.answer.kind !== 'silent')
+  return servers.map(one =>
+    one.leadsWithoutClients || (isFound && one === leader) ? { ...one, leadsWithoutClients } : one,
+  )
 }
 
 /** True unless the server is seen not to count. A denial is a fact about the caller. */

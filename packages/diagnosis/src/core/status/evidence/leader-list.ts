@@ -29,23 +29,25 @@ function mayShowOldList(server: CoordinationServerFacts): boolean {
 
 /** Returns the followers whose lists come from zoo.cfg. A dynamic list has a version. */
 function listStaticFollowers(servers: Servers): Servers {
-  return servers.filter(
-    server => modeOf(server) === 'follower' && readQuorumRule(configIn(server))?.version === 0,
-  )
+  return servers.filter(server => modeOf(server) === 'follower' && ruleOf(server)?.version === 0)
 }
 
-function configIn({ own }: CoordinationServerFacts): string {
-  return (own && valueOf(own)?.config) ?? ''
+export function configOf({ own }: CoordinationServerFacts): string | undefined {
+  return own && valueOf(own)?.config
+}
+
+export function ruleOf(server: CoordinationServerFacts): ReturnType<typeof readQuorumRule> {
+  return readQuorumRule(configOf(server) ?? '')
 }
 
 /** Returns the list that stands for the whole ensemble. It is empty if the leader has told none. */
 export function chooseConfig(servers: Servers): string {
   const leader = servers.find(isLeader)
   if (leader === undefined) return ''
-  const ofFollowers = listStaticFollowers(servers).map(configIn)
-  const voters = ofFollowers.map(config => [...(readQuorumRule(config)?.voters ?? [])].join())
-  const agreed = new Set(voters).size === 1 ? ofFollowers[0] : undefined
-  return (mayShowOldList(leader) ? agreed : undefined) ?? configIn(leader)
+  const followers = listStaticFollowers(servers)
+  const voters = followers.map(server => [...(ruleOf(server)?.voters ?? [])].join())
+  const agreed = mayShowOldList(leader) && new Set(voters).size === 1 ? followers[0] : undefined
+  return configOf(agreed ?? leader) ?? ''
 }
 
 /** Gives a leader that may show an old list the list of its followers, if they all have the same. */

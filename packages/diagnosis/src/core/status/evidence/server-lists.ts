@@ -4,7 +4,7 @@ import { isWildcard, readQuorumRule, type QuorumServer } from '@baton/server/mem
 import { modeOf, portOf, valueOf, whyNot } from '../../facts/answers.ts'
 import type { CoordinationServerFacts } from '../../facts/facts.ts'
 import type { MemberList, Places } from '../../facts/member-list.ts'
-import { correctLeaderList } from './leader-list.ts'
+import { configOf, correctLeaderList } from './leader-list.ts'
 import { isLeader } from '../../standing/server.ts'
 
 type Servers = readonly CoordinationServerFacts[]
@@ -12,10 +12,6 @@ type Servers = readonly CoordinationServerFacts[]
 /** A session id has only the lowest byte of its server's id. */
 export const SIDS_IN_SESSIONS = 256
 const UNPARSABLE = { why: 'Baton cannot parse it', isLasting: true, isUnparsable: true }
-
-export function configOf({ own }: CoordinationServerFacts): string | undefined {
-  return own && valueOf(own)?.config
-}
 
 export function votersIn(config = ''): readonly QuorumServer[] {
   return [...(readQuorumRule(config)?.servers.values() ?? [])].filter(({ observer }) => !observer)

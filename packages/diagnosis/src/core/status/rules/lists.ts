@@ -124,7 +124,7 @@ function report(
   const known = nameParties(outdated.filter(({ party }) => party !== 'files'))
   const names = known || 'the daemons that have started with another list'
   // A change may be under way, and only the operator knows its direction.
-  const steps = `write the wanted list into ${place}. Then restart ${names}${known && ` if it is that of ${decider}, and otherwise the daemons that have another`}`
+  const steps = `write the wanted list into ${place}. Then restart ${names}${known && ` if the wanted list is that of ${decider}, and otherwise the daemons that have another`}`
   return { ...about(kind), why, remedy: `${steps}. ${runsInPods(facts) ? IN_CHART : order}` }
 }
 
