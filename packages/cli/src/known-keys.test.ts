@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { unknownKeyWarnings } from '@baton/diagnosis/settings'
 import { run } from '../test/test-io.ts'
 
-test('the warning for an unknown key names its file and suggests a similar key', () => {
+test('the warning for an unknown key names its file and a similar key, but not its value', () => {
   const conf = Configuration.fromEntries([
     ['baton.zkfc.onstop', 'keep'],
     ['baton.nonsense', '1'],
@@ -11,8 +11,8 @@ test('the warning for an unknown key names its file and suggests a similar key',
     ['dfs.nonsense', '1'],
   ])
   expect(unknownKeyWarnings(conf).map(({ text }) => text)).toEqual([
-    'baton.zkfc.onstop = "keep" (-D): no such key is known; did you mean baton.zkfc.on-stop?',
-    'baton.nonsense = "1" (-D): no such key is known',
+    'baton.zkfc.onstop (-D): no such key is known; did you mean baton.zkfc.on-stop?',
+    'baton.nonsense (-D): no such key is known',
   ])
 })
 
@@ -26,7 +26,7 @@ test('a baton.* key causes no warning if its suffix names an existing nameservic
     ['baton.zkfc.http-adress.ns.nn1', '9500'],
     ['baton.journalnode.http.trust-user-name.ns', 'true'],
   ])
-  expect(unknownKeyWarnings(conf).map(({ text }) => text.replace(/ =.*known/, ''))).toEqual([
+  expect(unknownKeyWarnings(conf).map(({ text }) => text.replace(/ \(.*known/, ''))).toEqual([
     'baton.zkfc.http-address.ns.nn3: "ns.nn3" is not a configured nameservice or NameNode',
     'baton.zkfc.http-adress.ns.nn1; did you mean baton.zkfc.http-address.ns.nn1?',
     'baton.journalnode.http.trust-user-name.ns: baton.journalnode.http.trust-user-name does not take a suffix',
@@ -40,7 +40,7 @@ test('a command warns once about an unknown key and continues', async () => {
   const argv = ['-D', 'baton.log.levle=info', '-D', 'dfs.nameservices=']
   const found = await run(['haadmin', ...argv, '-getAllServiceState'])
   expect(found.stderr).toBe(
-    'WARN: baton.log.levle = "info" (-D): no such key is known; did you mean baton.log.level?\n' +
+    'WARN: baton.log.levle (-D): no such key is known; did you mean baton.log.level?\n' +
       'Failed to get service IDs\n',
   )
 })

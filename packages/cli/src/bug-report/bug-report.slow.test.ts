@@ -47,6 +47,7 @@ test.each<[string, Record<string, string | Buffer>]>([
       property('A.PASSWORD.ns', '<![CDATA[Zq02x]]>'),
     ),
   ],
+  ['unknown keys of Baton', hdfsSite(property('baton.zkfc.notfy', '/opt/page Zq01x'))],
   ['comments', hdfsSite(`<!-- ${property('a.password', 'Zq01x')} -->`, '<!-- password: Zq02x -->')],
   [
     'entities',

@@ -14,7 +14,8 @@ import {
 import { availableParallelism, loadavg, machine, release, tmpdir, totalmem, type } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { gzipSync } from 'node:zlib'
-import { Configuration } from '@baton/hadoop'
+import { unknownKeyWarnings } from '@baton/diagnosis/settings'
+import { Configuration, SENSITIVE } from '@baton/hadoop'
 import { BUILD, messageOf } from '@baton/runtime'
 import { findHadoopHome } from '@baton/host/configuration/installed-configuration'
 import { wholeText } from '@baton/host/collection/collected-text'
@@ -79,7 +80,12 @@ export async function runBugReport(invocation: Invocation<Options>): Promise<num
   const settings = [...given, ...collector.settings]
   const conf = Configuration.fromEntries(settings.map(({ name, value }) => [name, value]))
   const indirect = await readIndirectSecrets(collector, settings, conf)
-  const secrets = new Secrets([...settings, ...indirect])
+  // An unknown key may be a misspelled secret one.
+  const unknown = unknownKeyWarnings(conf).map(({ key = '' }) => ({
+    name: SENSITIVE,
+    value: `^${key.replace(/[^\w-]/g, '.')}$`,
+  }))
+  const secrets = new Secrets([...settings, ...indirect, ...unknown])
   const parts = [...byUniqueName(collector.parts, secrets)]
   const files = parts.map(([name, { source }]) => ({ name, source: secrets.clean(source) }))
   const missing = collector.missing

@@ -73,7 +73,7 @@ export function unknownKeyWarnings(conf: Configuration): readonly ConfigurationP
   }
   return [...conf.keys()]
     .filter(key => key.startsWith('baton.') && !KNOWN_KEYS.includes(plain(key)))
-    .map(key => conf.explain(key, `no such key is known${suggestKey(key, plain(key))}`))
+    .map(key => conf.explainUnknown(key, `no such key is known${suggestKey(key, plain(key))}`))
 }
 
 function suggestKey(key: string, plain: string): string {

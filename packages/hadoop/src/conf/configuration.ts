@@ -238,6 +238,11 @@ export class Configuration {
     }
   }
 
+  /** Like `explain`, but without the value, because an unknown key may be a misspelled secret one. */
+  explainUnknown(key: string, why: string): ConfigurationProblem {
+    return { text: `${key} (${this.sourceOf(key)}): ${why}`, key, file: this.fileOf(key), why }
+  }
+
   /** Warns the operator that Baton does not behave exactly as the key requests. */
   warn(key: string, text: string): void {
     const problem = this.explain(key, text)
