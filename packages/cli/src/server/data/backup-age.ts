@@ -12,7 +12,7 @@ import {
   type Address,
   type Runtime,
 } from '@baton/runtime'
-import { ConfigError, directoryUser, isWildcard, readZooCfg } from '@baton/server'
+import { ConfigError, dataDirectories, directoryUser, isWildcard, readZooCfg } from '@baton/server'
 import type { QuorumConfig, ServerConfig } from '@baton/server'
 import type { Invocation } from '../../shared/command-line/invocation.ts'
 
@@ -46,8 +46,13 @@ export async function findServerOf(
 ): Promise<Server | undefined> {
   // A backup must also work from a read-only mount, and beside another user's server.
   const ifClosed = ignoring(DiskError, ConfigError)
-  const dataDir = dirname(await realpath(directory))
-  const user = await directoryUser(disk, { dataDir, dataLogDir: dataDir }).catch(ifClosed)
+  const real = await realpath(directory)
+  const dataDir = dirname(real)
+  const paths = { dataDir, dataLogDir: dataDir }
+  // No server runs on a copy beside its files, such as `version-2.old`.
+  if ((await realpath(dataDirectories(paths).snapshots).catch(notReadable)) !== real)
+    return undefined
+  const user = await directoryUser(disk, paths).catch(ifClosed)
   if (user?.holder !== undefined) return { clientAddress: parseAddress(user.holder.clientAddress) }
   for (const { conf, process } of await findDaemons(await io.host(), 'server')) {
     const options = { environment: {}, isForData: true }

@@ -4,7 +4,7 @@
  */
 import { once } from 'node:events'
 import { createServer } from 'node:net'
-import { chown, mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { chown, cp, mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { createServer as createTlsServer } from 'node:tls'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -120,6 +120,9 @@ describe.sequential('backup and restore of an ensemble', () => {
     // That server does not hold the lock of the directory.
     expect(await backUpDirectory(3)).toMatchObject(withAge)
     expect(await backUpDirectory(1)).toMatchObject(failsWith('no leader'))
+    const copy = `${dataDir(1)}/version-2.old`
+    await cp(`${dataDir(1)}/version-2`, copy, { recursive: true })
+    expect(await run(['server', 'backup', copy, `${directory}/beside`])).toMatchObject(withAge)
     await once(hung.close(), 'close')
     const onlyTls = createTlsServer().listen(ports[2], '127.0.0.1')
     expect(await backUp(3)).toMatchObject(withAge)
