@@ -314,6 +314,7 @@ test.for([
   [{ common: { coreSite: { a: 'b' } } }, ['baton-journalnode', 'datanode', 'namenode']],
   [{ images: { baton: 'other/baton:2' } }, ['baton-journalnode', 'baton-server', 'namenode']],
   [{ fencing: { enabled: true } }, ['namenode']],
+  [{ namenode: { hdfsSite: { 'dfs.ha.fencing.methods': 'shell(ssh pdu off)' } } }, ['namenode']],
   [{ datanode: { replicas: 5 }, backup: { claim: 'b' }, console: { enabled: true } }, []],
 ] as const)('the change %j restarts the pods of %j', async ([values, restarted]) => {
   const changed = (await render(values)).filter(
@@ -335,7 +336,6 @@ test.for([
   [{ common: { coreSite: { 'fs.permissions.umask-mode': 0o77 } } }, 'want string'],
   [{ common: { coreSite: { 'a.limit': 2 ** 63 } } }, '/common/coreSite/a.limit'],
   [{ namenode: { hdfsSite: { 'baton.zkfc.notify': '/opt/page' } } }, 'can carry a password'],
-  [{ common: { hdfsSite: { 'dfs.ha.fencing.methods': 'shell(off pw)' } } }, 'can carry a password'],
   [{ client: { coreSite: { 'baton.events.redis.url.a': 'redis://r' } } }, 'can carry a password'],
   [{ kerberos: { enabled: true } }, 'needs kerberos.realm'],
   [{ kerberos: { ...KERBEROS, enabled: false } }, 'would run without Kerberos'],

@@ -33,9 +33,6 @@
       {{- if and $value (regexMatch "^baton\\.(zkfc\\.notify|events\\.redis\\.url|fencing\\.shell\\.checks)(\\.|$)" $key) (not (hasPrefix "@" (toString $value))) }}
         {{- fail (printf "%s in %s.%s can carry a password. Put its value into a Secret, add that to %s.volumes and volumeMounts, and set the key to @/path/file." $key $role $file $role) }}
       {{- end }}
-      {{- if and (hasPrefix "dfs.ha.fencing.methods" $key) (regexMatch "\\(.*[\\w'\"][ =]" (toString $value)) }}
-        {{- fail (printf "%s in %s.%s can carry a password in a command's arguments. Put the command into fencing.scripts, and its password into a Secret." $key $role $file) }}
-      {{- end }}
     {{- end }}
   {{- end }}
 {{- end }}

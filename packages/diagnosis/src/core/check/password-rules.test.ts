@@ -53,6 +53,7 @@ test.each([
   ['ha.zookeeper.auth', 'digest:hdfs:${env.PW}'],
   [METHODS, 'sshfence(hdfs:2222)\n  shell(/opt/off.sh)\n  sshfence'],
   [METHODS, 'shell(/bin/true, baton fence agent --timeout 90)'],
+  [CHECKS, 'shell(/etc/fencing/power-off.sh) => /etc/fencing/check.sh'],
   ['my.service.password', 'Pw-77'],
   ['hadoop.registry.client.auth', 'kerberos'],
 ])('%s = %s publishes no password', async (key, value) => {

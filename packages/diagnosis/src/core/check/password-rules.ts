@@ -19,12 +19,15 @@ const PLAIN_URL = /^(?:https?:\/\/|kms:\/\/https?@)[\w.:;/-]+$/
 const SETTING_OF_A_SECRET =
   /[._-](?:type|mode|provider|impl|class|mapping|algorithm|kind|name|name\.key|renewer|region|scope|exclude|file|path|count|size|length|interval|period|expiry|lifetime|timeout|sec|secs|seconds|ms|epoch)$/i
 const SHOWN = 'the NameNodes show it at /conf to everybody who reaches their web port'
+export const CANNOT_TELL = `Baton cannot tell whether its value contains a password, and ${SHOWN}`
 const CHANGE_PASSWORD =
   'Then change the password, as "Passwords" in deploy/manual/security.md describes'
 
 const PROGRAM = String.raw`[\w./:@+-]+(?: fence agent(?: --(?:file|timeout) [\w./-]+)*)?`
-/** A fencing method that names only programs or an ssh account has no room for a password. */
-const BARE_METHOD = new RegExp(String.raw`^\s*(?:[\w.]+(?:\(${PROGRAM}(?:, *${PROGRAM})?\)\s*)?)?$`)
+/** A fencing method or its check that names only programs or an ssh account has no room for a password. */
+const BARE_METHOD = new RegExp(
+  String.raw`^\s*(?:[\w.]+(?:\(${PROGRAM}(?:, *${PROGRAM})?\)(?: *=> *${PROGRAM})?)?\s*)?$`,
+)
 
 /** Matches the start of a value that is written out, and does not come from a variable or a file. */
 const LITERAL = /["']?[^\s"'$`/)-]/.source
@@ -64,12 +67,7 @@ export const PASSWORD_RULES: readonly Rule<Site>[] = [
       ...listPublished(conf, listWrittenOut(conf))
         .filter(key => !holdsPassword(conf, key))
         .map(key => ({
-          ...about(
-            conf,
-            key,
-            `Baton cannot tell whether its value contains a password, and ${SHOWN}`,
-            `if it does, ${adviseMove(key)}`,
-          ),
+          ...about(conf, key, CANNOT_TELL, `if it does, ${adviseMove(key)}`),
           severity: 'notice' as const,
         })),
     ],
@@ -80,9 +78,8 @@ export const PASSWORD_RULES: readonly Rule<Site>[] = [
 export function listWrittenOut(conf: Configuration): readonly string[] {
   return [...conf.keys()].filter(key => {
     const value = conf.getRaw(key)?.trim() ?? ''
-    return isFencing(key)
-      ? !value.split('\n').every(line => BARE_METHOD.test(line))
-      : takesFile(key) && !ZOOKEEPER_AUTH.test(key) && /^[^@]/.test(value)
+    if (!isText(key) || ZOOKEEPER_AUTH.test(key) || !/^[^@]/.test(value)) return false
+    return !key.includes('.fencing.') || !value.split('\n').every(line => BARE_METHOD.test(line))
   })
 }
 
