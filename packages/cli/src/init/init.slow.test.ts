@@ -154,12 +154,44 @@ test.each([
   'ha.zookeeper.auth=digest:hdfs:hush',
   'fs.obs.secret.key=hush',
   'dfs.ha.fencing.methods=shell(ipmitool -P hush power off)',
-  'dfs.ha.fencing.methods.ns=shell(/opt/off ops hush)',
 ])('-D %s is refused, because the site files are public', async option => {
   const { stdout, stderr } = await tryInit('-D', option, ...HOSTS)
   expect(stderr).toContain(`-D ${option.split('=')[0]} can carry a secret`)
   expect(stdout + stderr).not.toContain('hush')
   expect(existsSync(at('out'))).toBe(false)
+})
+
+test('a fencing command with arguments is copied with one note, from -D or from a site file', async () => {
+  write('conf/hdfs-site.xml', site({ 'dfs.ha.fencing.methods': 'shell(/opt/off\tops)' }))
+  const method = '# The rack\nshell(ssh pdu off $target_host)'
+  for (const given of [[], ['-D', `dfs.ha.fencing.methods=${method}`]]) {
+    rmSync(at('out'), { recursive: true, force: true })
+    const { notes } = await init(...given)
+    expect(notes.filter(note => note.includes('cannot tell'))).toHaveLength(1)
+  }
+  expect(keysIn('out/h2/hdfs-site.xml')['dfs.ha.fencing.methods']).toBe(method)
+})
+
+test("a secret's variables get a note, and neither they nor unknown keys are printed", async () => {
+  write('conf/hdfs-site.xml', site({ 'baton.zkfc.notify': '/opt/page ${a}', a: 'ops:${b}' }))
+  const report = await init('-D', 'b=hush', '-D', 'baton.zkfc.notfy=/opt/page hush')
+  expect(read('out/h2/baton.zkfc.notify.secret')).toBe('/opt/page ops:hush\n')
+  expect(report.notes.flatMap(note => /^\w+(?= stays in)/.exec(note) ?? [])).toEqual(['a', 'b'])
+  expect(JSON.stringify(report) + read('out/steps.txt')).not.toContain('hush')
+})
+
+test('a step refuses a release that would not install the secret files', async () => {
+  await init('-D', 'baton.zkfc.notify=/opt/page')
+  write('bin/baton', '#!/bin/sh\necho "$RELEASE (commit 0)"\n')
+  chmodSync(at('bin/baton'), 0o755)
+  const prepare = (folder: string, RELEASE: string) =>
+    execa(at(`out/${folder}/step`), ['prepare'], {
+      env: { RELEASE, PATH: `${at('bin')}:${process.env.PATH}` },
+      reject: false,
+    })
+  expect(await prepare('h2', '0.13.0')).toMatchObject({ exitCode: 1, stdout: '' })
+  expect(await prepare('h2', '0.14.0')).toMatchObject({ exitCode: 0 })
+  expect(await prepare('others', '0.13.0')).toMatchObject({ exitCode: 0 })
 })
 
 test('secrets stay out of the output, and away from other users and hosts', async () => {

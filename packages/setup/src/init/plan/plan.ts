@@ -14,7 +14,7 @@ import type { Address } from '@baton/runtime'
 import { InputError, UsageError } from '@baton/runtime/command-errors'
 import { addressKeys, oldAddressKey } from './addresses.ts'
 import { requireReadable } from './inheritance.ts'
-import { secretFileOf, takeSecrets } from './given-secrets.ts'
+import { listReferenced, secretFileOf, takeSecrets } from './given-secrets.ts'
 import { kerberosKeys, withOpenPolicy } from './kerberos.ts'
 import { assignRoles, CLIENT_PORT, type Layout, type LayoutOptions } from './layout.ts'
 import { Problems } from './problems.ts'
@@ -57,6 +57,8 @@ export interface InitPlan extends Layout {
   readonly ownsFencing: boolean
   /** The values of the keys that the site files name only as `@FILE`. */
   readonly secrets: Keys
+  /** The keys from which those values take a part, with `${KEY}`. */
+  readonly secretVariables: readonly string[]
 }
 
 export function makePlan({ args, options, overrides }: PlanRequest, old: Site): Promise<InitPlan> {
@@ -78,6 +80,7 @@ export function makePlan({ args, options, overrides }: PlanRequest, old: Site): 
   return Problems.collect(async problems => {
     const required = requiredKeys(given, layout)
     const secrets = takeSecrets(old, chosen, problems)
+    const secretVariables = listReferenced(old.conf.with(chosen), secrets.keys())
     for (const key of secrets.keys()) chosen.set(key, `@/etc/baton/${secretFileOf(key)}`)
     for (const key of otherLayoutKeys(chosen, required)) {
       problems.add(
@@ -126,6 +129,7 @@ export function makePlan({ args, options, overrides }: PlanRequest, old: Site): 
       needsSshKeys,
       ownsFencing,
       secrets,
+      secretVariables,
     }
   })
 }

@@ -1,6 +1,8 @@
 /** What `baton init` tells the operator. */
+import { unknownKeyWarnings } from '@baton/diagnosis/settings'
 import { isKerberosOn } from '@baton/hadoop'
 import { cmd, formatAddress } from '@baton/runtime'
+import { noteOpenValues } from './given-secrets.ts'
 import { isLocalOnly, type Roles } from './layout.ts'
 import { authorizes, neededPrincipals, type NeededPrincipal } from './kerberos.ts'
 import type { InitPlan } from './plan.ts'
@@ -23,7 +25,8 @@ export interface Report extends Steps {
 
 export function makeReport(plan: InitPlan, operator: Operator): Report {
   const { kind, nameservice, storage, conf, old, site } = plan
-  const { nameNodes, journalNodes, servers, workers } = plan
+  const { nameNodes, journalNodes, servers, workers, secretVariables } = plan
+  const unknown = unknownKeyWarnings(site.conf).flatMap(({ key }) => key ?? [])
   const { account, confDirectory } = site.installation
   return {
     kind,
@@ -32,10 +35,10 @@ export function makeReport(plan: InitPlan, operator: Operator): Report {
     directory: operator.directory,
     account,
     layout: { nameNodes, journalNodes, servers, workers },
-    differences: differences(old, site),
+    differences: differences(old, site, [...secretVariables, ...unknown]),
     storage,
     principals: isKerberosOn(conf) ? neededPrincipals(conf, plan, account) : [],
-    notes: NOTES.flatMap(note => note(plan) || []),
+    notes: [...noteOpenValues(site, secretVariables), ...NOTES.flatMap(note => note(plan) || [])],
     ...listSteps(plan, operator),
   }
 }

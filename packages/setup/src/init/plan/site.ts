@@ -192,13 +192,19 @@ export function withScriptLines(site: Site, lines: string, first = ''): Site {
   return { ...site, files }
 }
 
-/** Lists what has changed. Secret values are hidden. */
-export function differences(old: Site, site: Site): readonly Difference[] {
+/** Lists what has changed. The values of secret keys and of `hidden` are hidden. */
+export function differences(
+  old: Site,
+  site: Site,
+  hidden: readonly string[],
+): readonly Difference[] {
   const ofKeys = SITE_FILES.flatMap(file => {
     const before = ownProperties(textOf(old, file))
     const after = ownProperties(textOf(site, file))
     const shown = (key: string, value: string | undefined): string | undefined =>
-      value !== undefined && isSecretKey(key, site.conf) ? '(hidden)' : value?.trim()
+      value !== undefined && (isSecretKey(key, site.conf) || hidden.includes(key))
+        ? '(hidden)'
+        : value?.trim()
     return [...new Set([...before.keys(), ...after.keys()])]
       .filter(key => before.get(key) !== after.get(key))
       .map(key => ({
