@@ -27,8 +27,6 @@
     baton_checks:
       - fails: '{{ baton_needs_undo }}'
         text: baton adopt has moved this part, so only that command can change it.
-      - fails: "{{ baton_part == 'zookeeper' and baton_ensemble.rc == 2 }}"
-        text: The command "{{ baton_show_ensemble | join(' ') }}" cannot judge the ensemble. Run it to see why. If it lacks that option, upgrade Baton.
       - fails: "{{ baton_shown is not search('LoadState=loaded') }}"
         text: systemd has no unit {{ baton_unit }}. Install Baton's units as deploy/manual/install.md describes.
       - fails: "{{ baton_java_unit != '' and baton_java_shown is not search('LoadState=loaded') }}"

@@ -1,4 +1,11 @@
 # Replaces the part without `baton adopt`, through the units or commands that the inventory names.
+- name: Check that Baton can judge the ensemble, because a finished host waits for it too
+  ansible.builtin.fail:
+    msg: >-
+      This host is unchanged, because "{{ baton_show_ensemble | join(' ') }}" cannot judge the ensemble.
+      Run it to see why. If it lacks that option, upgrade Baton.
+  when: baton_part == 'zookeeper' and baton_ensemble.rc == 2
+
 - name: Prepare the replacement
   when: not baton_is_done
   block:
