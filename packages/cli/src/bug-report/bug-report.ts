@@ -80,11 +80,12 @@ export async function runBugReport(invocation: Invocation<Options>): Promise<num
   const settings = [...given, ...collector.settings]
   const conf = Configuration.fromEntries(settings.map(({ name, value }) => [name, value]))
   const indirect = await readIndirectSecrets(collector, settings, conf)
-  // An unknown key may be a misspelled secret one.
-  const unknown = unknownKeyWarnings(conf).map(({ key = '' }) => ({
-    name: SENSITIVE,
-    value: `^${key.replace(/[^\w-]/g, '.')}$`,
-  }))
+  // An unknown key may be a misspelled secret one. The server's keys come from zoo.cfg.
+  const unknown = unknownKeyWarnings(conf).flatMap(({ key = '' }) =>
+    key.startsWith('baton.server.')
+      ? []
+      : { name: SENSITIVE, value: `^${key.replace(/[^\w-]/g, '.')}$` },
+  )
   const secrets = new Secrets([...settings, ...indirect, ...unknown])
   const parts = [...byUniqueName(collector.parts, secrets)]
   const files = parts.map(([name, { source }]) => ({ name, source: secrets.clean(source) }))
