@@ -40,7 +40,7 @@ test.each([
   [
     'is a member of an ensemble without a leader',
     says('This ZooKeeper instance is not currently serving requests\n'),
-    /^runs, but has no leader: a majority of its ensemble must run/,
+    /^runs, but has no leader: a majority of its ensemble must have data, run,/,
   ],
   ['is read-only', says('Zookeeper version: x\nMode: read-only\n'), /^is read-only/],
   [
