@@ -1,5 +1,10 @@
-import { readBean } from '@baton/hadoop'
-import type { Bean, BeanQuery, JmxFailure, WebEndpoint } from '@baton/hadoop'
+import {
+  readBean,
+  type Bean,
+  type BeanQuery,
+  type JmxFailure,
+  type WebEndpoint,
+} from '@baton/hadoop'
 import { ANSWER_WITHIN_MS } from '../core/facts/facts.ts'
 import { NotInAnswer } from './answer-of.ts'
 

@@ -20,7 +20,7 @@ const NAMES = {
   nameServers: { all: 'name servers' },
   journalLists: { all: 'lists of JournalNodes' },
   serverLists: { all: 'lists of coordination servers' },
-  controllerLists: { all: 'lists of the controllers' },
+  controllerLists: { all: "clients' lists of servers" },
 } as const
 
 export type SubjectKind = keyof typeof NAMES

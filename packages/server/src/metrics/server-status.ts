@@ -72,6 +72,7 @@ export interface QuorumStatus {
   readonly hostTimeoutMs: number
   /** The quorum configuration as text: one line per server, and the version. */
   readonly membership: string
+  readonly myId: number
   /** The statistics that only a leader has, or undefined if this server is not the leader. */
   readonly leader: (LeaderStatus & { readonly uptimeMs: number }) | undefined
 }
@@ -126,6 +127,7 @@ export function serverStatus(figures: ServerFigures, source: StatusSource): Serv
       votersCount: config.quorum.verifier.voters.size,
       hostTimeoutMs: source.hostTimeoutMs,
       membership: config.quorum.verifier.text,
+      myId: config.quorum.myId,
       leader: source.learners && { ...source.learners, uptimeMs: figures.servingMs },
     },
   }

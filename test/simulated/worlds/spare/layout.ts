@@ -25,6 +25,8 @@ export interface Layout {
   readonly quorum: readonly string[]
   /** Enables `reconfig`, and writes the client ports into the `server.N` lines. */
   readonly isDynamic?: boolean
+  /** Further lines of zoo.cfg. */
+  readonly zooLines?: readonly string[]
   /** Further entries of the site files. */
   readonly entries?: readonly string[][]
 }
@@ -90,6 +92,7 @@ export function zooCfg(layout: Layout, seat: string, directory: string): string 
     ...[`dataDir=${directory}`, `clientPort=${portOf(seat, 2181)}`, 'clientPortAddress=0.0.0.0'],
     ...['preAllocSize=64', 'tickTime=1000', 'initLimit=10', 'syncLimit=3'],
     ...(layout.isDynamic ? ['reconfigEnabled=true', 'skipACL=yes'] : []),
+    ...(layout.zooLines ?? []),
     ...membershipLines(layout),
   ].join('\n')
 }

@@ -52,7 +52,7 @@ function inspect(site, host, { user = 'hdfs', entries = [], beside = undefined }
   })
 }
 
-const statusOf = (site, caller) =>
+export const statusOf = (site, caller) =>
   inspect(site, caller.host ?? 'client', caller, watch => watch.poll())
 const survey = (site, host, caller) =>
   inspect(site, host, caller, (watch, options) => observeCluster([watch], options))

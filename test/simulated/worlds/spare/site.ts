@@ -183,11 +183,12 @@ export class Site {
     return this.callEnsemble(seats, (zk, limits) => zk.setData(PARENT, '', limits))
   }
 
-  /** Resolves with the `Mode` of a server, or with undefined if it does not serve. */
+  /** Resolves with the `Mode` of a server, or with undefined if it is in no quorum. */
   modeOf(seat: string): Promise<string | undefined> {
     return this.run('client', async runtime => {
       const address = { host: hostOf(seat), port: portOf(seat, 2181) }
-      return readSrvr((await askWord(runtime, address, 'srvr')).text ?? '').mode
+      const srvr = readSrvr((await askWord(runtime, address, 'srvr')).text ?? '')
+      return srvr.leadsWithoutClients ? 'leader' : srvr.mode
     })
   }
 

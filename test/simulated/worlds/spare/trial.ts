@@ -113,3 +113,7 @@ function describeFault({ layout, states }, answer: string, fault: string) {
     layout: JSON.stringify({ ...layout, entries: undefined }),
   }
 }
+
+// Tests that build their own site take these from the same bundle.
+export { statusOf } from './questions.ts'
+export { Site }

@@ -6,6 +6,7 @@ import {
   type CoordinationServerFacts,
   type Silent,
 } from '../../core/facts/facts.ts'
+import { SIDS_IN_SESSIONS } from '../../core/status/evidence/server-lists.ts'
 import { silent } from '../answer-of.ts'
 
 type ServerAnswer = CoordinationServerFacts['answer']
@@ -31,20 +32,16 @@ export async function askCoordinationServer(
   address: Address,
 ): Promise<CoordinationServerFacts> {
   const word = await askWord(runtime, address, 'srvr')
-  const srvr = readSrvr(word.kind === 'text' ? word.text : '')
-  const { isDiskFull, isDiskHung, diskWaitMs, isBlank, isReceivingSnapshot, hasOtherTree } = srvr
+  const text = word.kind === 'text' ? word.text : ''
+  const srvr = readSrvr(text)
+  // Baton's leader without clients tells its list here, because it accepts no session.
+  const [sid, config] = [Number(/^serverId=(\d+)$/m.exec(text)?.[1]), listIn(text)]
+  const { mode, zxid, nodeCount, isNotServing, isForbidden, hostTimeoutMs, ...state } = srvr
   return {
     address: formatAddress(address),
     answer: toServerAnswer(word, srvr),
-    software: srvr.software,
-    areTicketsOverdue: srvr.areTicketsOverdue,
-    isDiskFull,
-    isDiskHung,
-    diskWaitMs,
-    isBlank,
-    isReceivingSnapshot,
-    hasOtherTree,
-    leadsWithoutClients: srvr.leadsWithoutClients,
+    ...state,
+    ...(config && { own: { kind: 'answered', value: { sid: sid % SIDS_IN_SESSIONS, config } } }),
   }
 }
 
@@ -54,10 +51,12 @@ export async function askRunningList(
   address: Address,
 ): Promise<string | undefined> {
   const word = await askWord(runtime, address, 'conf')
-  // The version is the last line, so an answer that has it is complete.
-  return word.kind === 'text'
-    ? /^membership: *\n(.*^version=\w+)/ms.exec(word.text)?.[1]
-    : undefined
+  return word.kind === 'text' ? listIn(word.text) : undefined
+}
+
+/** The version is the last line, so an answer that has it is complete. */
+function listIn(text: string): string | undefined {
+  return /^membership: *\n(.*^version=\w+)/ms.exec(text)?.[1]
 }
 
 function toServerAnswer(answer: Awaited<ReturnType<typeof askWord>>, srvr: Srvr): ServerAnswer {

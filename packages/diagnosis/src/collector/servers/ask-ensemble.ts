@@ -19,8 +19,8 @@ import {
 } from './member-sessions.ts'
 import { compareLeaders, readZxidAfterSync, type ReadZxid, type Relation } from './same-leader.ts'
 import { valueOf, zxidOf } from '../../core/facts/answers.ts'
-import { isServing, markLeaderWithoutClients } from '../../core/standing/server.ts'
-import { chooseConfig } from '../../core/status/evidence/leader-list.ts'
+import { isServing, findLeaderWithoutClients } from '../../core/standing/server.ts'
+import { chooseConfig, ruleOf } from '../../core/status/evidence/leader-list.ts'
 import { confirmList } from './server-sessions.ts'
 
 const PAUSES_MS = [2, 8, 40, 150]
@@ -43,13 +43,19 @@ export function askEnsemble(
     const wereInStep =
       sessions.isEmpty &&
       found.members.filter(isServing).every(one => zxidOf(one) === zk.lastZxidSeen)
-    const leaders = await readLeadersList(access, await askInSessions(sessions, found.members))
+    const told = await addLists(access, sessions, found.members)
+    // During a rolling restart the servers may report different memberships, so the leader's counts.
+    const leaders = chooseConfig(told)
     const { list, members } = ['', config, found.list.text].includes(leaders)
       ? found
       : await askMembers(access, sessions, leaders)
     const needsWrite = !wereInStep || members !== found.members
     const checked = await checkIdentities(access, sessions, zk, { members, needsWrite })
-    return { list, members: await compareTrees(access, sessions, checked) }
+    const compared = await compareTrees(access, sessions, checked)
+    const isDisputed = told.some(
+      one => [...(ruleOf(one) ?? list).voters].join() !== [...list.voters].join(),
+    )
+    return { list, members: isDisputed && !leaders ? compared.map(doubtLeader) : compared }
   })
 }
 
@@ -117,20 +123,27 @@ async function askMembers(
   )
   const needed = voters.some(({ answer }) => valueOf(answer) === null) ? others : []
   const unlisted = await Promise.all(needed.map(one => askCoordinationServer(access.runtime, one)))
-  return { list, members: markLeaderWithoutClients(members, voters, unlisted) }
+  const leader = findLeaderWithoutClients(voters, unlisted)
+  const mark = (one: ListedServer) => (one === leader ? { ...one, leadsWithoutClients: true } : one)
+  return { list, members: members.map(mark) }
 }
 
-/** During a rolling restart the servers may report different memberships, so the leader's counts. */
-async function readLeadersList(
+function doubtLeader(member: ListedServer): ListedServer {
+  const doubt = 'it tells no list, and the lists of its followers differ'
+  return member.leadsWithoutClients ? { ...member, doubt, isUnknown: true } : member
+}
+
+async function addLists(
   { runtime }: ServerAccess,
-  visits: readonly Visit[],
-): Promise<string> {
-  const told = visits.map(async ({ member, own: value }) =>
+  sessions: MemberSessions,
+  members: readonly ListedServer[],
+): Promise<readonly ListedServer[]> {
+  const told = (await askInSessions(sessions, members)).map(async ({ member, own: value }) =>
     value instanceof ZooKeeperError
       ? member
       : { ...member, own: await confirmList(runtime, member, { kind: 'answered', value }) },
   )
-  return chooseConfig(await Promise.all(told))
+  return [...members.filter(({ own }) => own), ...(await Promise.all(told))]
 }
 
 async function withSessions<T>(

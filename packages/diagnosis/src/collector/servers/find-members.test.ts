@@ -113,8 +113,7 @@ test('an observer that a follower no longer lists is not looked for', async () =
 })
 
 test('a leader without clients does not count while a server that only it may list is down', async () => {
-  const h1 = { ...NOT_SERVING, leadsWithoutClients: true }
-  const running = { h1, h2: serving(2, THREE), h3: serving(3, THREE) }
+  const running = { h1: NOT_SERVING, h2: serving(2, THREE), h3: serving(3, THREE) }
   const { members } = await find('h1 h2 h3 h4', THREE, running)
   expect(members.map(modeOf)).toEqual([undefined, 'follower', 'follower'])
 })

@@ -5,7 +5,7 @@ import { isUnresolved, portOf } from '../../core/facts/answers.ts'
 import type { CoordinationServerFacts } from '../../core/facts/facts.ts'
 import type { MemberList, Places } from '../../core/facts/member-list.ts'
 import { findLeadersList } from '../../core/spare/lists.ts'
-import { markLeaderWithoutClients } from '../../core/standing/server.ts'
+import { findLeaderWithoutClients } from '../../core/standing/server.ts'
 import {
   findVoter,
   guessClientAddress,
@@ -40,11 +40,13 @@ export async function findMembers(
   const found = await addListed(runtime, asked, config, ask)
   const places = await locateServers(runtime, found, config)
   const seats = findLeadersList(listServerLists(found, config, places))?.addresses ?? []
-  const servers = markLeaderWithoutClients(
-    found,
+  const leader = findLeaderWithoutClients(
     seats.map(seat => found.find(one => one.address === seat)),
     found.filter(one => !seats.includes(one.address)),
-  ).map(server => (server.leadsWithoutClients ? { ...server, own: NO_CLIENTS } : server))
+  )
+  const servers = found.map(one =>
+    one === leader ? { own: NO_CLIENTS, ...one, leadsWithoutClients: true } : one,
+  )
   const lists = listServerLists(servers, config, places)
   const list = findLeadersList(lists)
   const being = (place: ReturnType<typeof placeServer>): Servers =>

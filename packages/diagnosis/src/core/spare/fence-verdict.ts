@@ -1,7 +1,6 @@
 /** Decides whether an operator may fence a NameNode as a test. Any method may switch its host off. */
 import type { Identity } from '@baton/hadoop'
-import { PARTS } from '../standing/standing.ts'
-import type { Part } from '../standing/standing.ts'
+import { PARTS, type Part } from '../standing/standing.ts'
 import type { Loss } from './loss.ts'
 import { findAssumptions, findReasons } from './needs.ts'
 import type { Reason, Remark } from './reasons.ts'

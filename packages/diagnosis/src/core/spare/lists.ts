@@ -3,6 +3,7 @@ import { readQuorumRule } from '@baton/server/membership'
 import { isActive } from '../facts/answers.ts'
 import type { NameserviceFacts } from '../facts/facts.ts'
 import type { MemberList, QuorumPart } from '../facts/member-list.ts'
+import type { StopFacts } from '../facts/observation.ts'
 
 /** Returns the `group.N` and `weight.N` lines, which are none for a plain majority. */
 export function weightsIn(list: MemberList | undefined): readonly string[] {
@@ -27,8 +28,13 @@ export function groupLists(
 }
 
 /** True if parties that should have the same list disagree. A controller may know only some servers. */
-export function isDisputed(list: MemberList, all: readonly MemberList[]): boolean {
-  const ofPart = all.filter(({ part }) => part === list.part)
+export function isDisputed(list: MemberList, facts: StopFacts): boolean {
+  const { lists = [], coordinationServers: members } = facts
+  const ofPart = lists.filter(({ part }) => part === list.part)
+  const find = (address: string) => members.find(one => one.address === address)
+  // A leader that tells no list may still run with the one that a controller shows.
+  const isUntold = list.unknown && find(list.name)?.leadsWithoutClients
+  if (isUntold && !ofPart.every(one => one.addresses.every(find))) return true
   const alike = ofPart.filter(({ party }) => (party === 'server') === (list.party === 'server'))
   return groupLists(alike).size > 1
 }

@@ -52,9 +52,8 @@ export function listUsedQuorums({
 }
 
 export function keepQuorum(need: QuorumNeed, facts: StopFacts, loss: Loss): readonly Reason[] {
-  const { lists = [] } = facts
   return selectQuorums(need, facts, loss).flatMap(quorum =>
-    judgeQuorum(quorum, loss, quorum.list !== undefined && isDisputed(quorum.list, lists)),
+    judgeQuorum(quorum, loss, quorum.list !== undefined && isDisputed(quorum.list, facts)),
   )
 }
 

@@ -1,6 +1,5 @@
 /** The answer of `baton ok-to-stop`: which parts stop, what remains, and what was not judged. */
-import { PARTS } from '../standing/standing.ts'
-import type { Part } from '../standing/standing.ts'
+import { PARTS, type Part } from '../standing/standing.ts'
 import type { Loss } from './loss.ts'
 import { findAssumptions, findReasons } from './needs.ts'
 import type { Count, Reason, Remark } from './reasons.ts'

@@ -45,16 +45,15 @@ export function isServing(server: CoordinationServerFacts): boolean {
 }
 
 /**
- * Marks a leader with `leaderServes=no` among all voters of a list. An undefined one was not asked.
+ * Finds a leader with `leaderServes=no` among all voters of a list. An undefined one was not asked.
  * Apache's answers exactly like a server without a leader. But followers serve only while they have a
  * leader, so it is known if no other voter could be that leader. It tells no list, so it does not
- * count while an `unlisted` server is down, which its own list may have.
+ * count while an `unlisted` server is out, which its own list may have.
  */
-export function markLeaderWithoutClients<T extends CoordinationServerFacts>(
-  servers: readonly T[],
+export function findLeaderWithoutClients<T extends CoordinationServerFacts>(
   voters: readonly (T | undefined)[],
   unlisted: readonly CoordinationServerFacts[],
-): readonly T[] {
+): T | undefined {
   const mayLead = (voter: T | undefined): boolean =>
     voter === undefined ||
     isLeader(voter) ||
@@ -62,10 +61,7 @@ export function markLeaderWithoutClients<T extends CoordinationServerFacts>(
   const [leader, ...rivals] = voters.filter(mayLead)
   const hasFollower = voters.some(voter => voter && modeOf(voter) === 'follower')
   const isFound = hasFollower && rivals.length === 0 && leader && valueOf(leader.answer) === null
-  const leadsWithoutClients = unlisted.every(one => one.answer.kind !== 'silent')
-  return servers.map(one =>
-    one.leadsWithoutClients || (isFound && one === leader) ? { ...one, leadsWithoutClients } : one,
-  )
+  return isFound && unlisted.every(isWorking) ? leader : undefined
 }
 
 /** True unless the server is seen not to count. A denial is a fact about the caller. */

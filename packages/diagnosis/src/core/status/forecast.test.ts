@@ -258,8 +258,11 @@ test('differing lists are one finding, which names the daemons to restart', () =
   expect(findings).toMatchObject([
     {
       severity: 'error',
-      remedy: expect.stringContaining('restart nn2 and the controller of nn2 if'),
+      remedy: expect.stringContaining('restart nn2 and the controller of nn2. If'),
     },
+    // Only the list of the standby has these silent JournalNodes.
+    { rule: 'journalnode-down', about: 'jn-4:1' },
+    { rule: 'journalnode-down', about: 'jn-5:1' },
   ])
   expect(nameNodes[1].takeover.isPossible).toBe(false)
 })

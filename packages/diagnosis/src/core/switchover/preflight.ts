@@ -245,15 +245,8 @@ function explainObserver(
   if (state !== 'observer') return []
   const why = 'it is an observer, and an observer never takes over'
   const remedy = `as the HDFS superuser, first make it a standby: ${transitionCommand('Standby', id, Boolean(controller))}`
-  return [
-    {
-      rule: 'target-is-observer',
-      severity: 'error',
-      ...locate(status, about('namenode', id)),
-      why,
-      remedy,
-    },
-  ]
+  const target = locate(status, about('namenode', id))
+  return [{ rule: 'target-is-observer', severity: 'error', ...target, why, remedy }]
 }
 
 function explainRisk(
@@ -263,15 +256,9 @@ function explainRisk(
 ): readonly Finding[] {
   if (!safeModeRisk) return []
   const remedy = `leave the roles as they are. To move the role anyway, and risk deleted blocks: ${batonCmdOnOne('switchover', `${id} --force`)}`
-  return [
-    {
-      rule: 'ends-safe-mode',
-      severity: 'error',
-      ...locate(status, about('namenode', id)),
-      why: safeModeRisk.text + (safeModeRisk.kind === 'unprovenQueue' ? UNPROVEN : ''),
-      remedy,
-    },
-  ]
+  const why = safeModeRisk.text + (safeModeRisk.kind === 'unprovenQueue' ? UNPROVEN : '')
+  const target = locate(status, about('namenode', id))
+  return [{ rule: 'ends-safe-mode', severity: 'error', ...target, why, remedy }]
 }
 
 /**

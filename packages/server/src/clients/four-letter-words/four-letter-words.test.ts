@@ -95,7 +95,9 @@ test('a leader with leaderServes=no refuses clients and reports that it is not s
       const leader = world.lead(5 * 2 ** 32, request => world.commit(request))
       await client.whenClosed()
       expect((await world.session()).wasAnswered).toBe(false)
-      expect(await world.word('srvr')).toMatch(/not currently serving requests\nRole: leader\n$/)
+      expect(await world.word('srvr')).toMatch(
+        /not currently serving requests\nRole: leader\nserverId=\d+\nmembership: \nserver\.1=/,
+      )
       const asked = { learner: {}, cxid: 1, type: OpCode.create, ids: [] }
       const { sessionId } = client
       leader.submitRemote({ ...asked, sessionId, body: createBody('/a') })

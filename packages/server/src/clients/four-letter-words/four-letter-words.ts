@@ -65,9 +65,8 @@ function keyValueLines(rows: Rows): string {
   return rows.map(([key, value]) => `${key}=${escapedLine(String(value))}\n`).join('')
 }
 
-function conf({ configuration, quorum }: ServerStatus): string {
-  const lines = keyValueLines(configuration)
-  return quorum === undefined ? lines : `${lines}membership: \n${visibleText(quorum.membership)}`
+function membership({ quorum }: ServerStatus): string {
+  return quorum === undefined ? '' : `membership: \n${visibleText(quorum.membership)}`
 }
 
 function* hashText(tree: DataTree): Generator<string> {
@@ -109,7 +108,7 @@ function serving(answer: Word['answer'], notServing = NOT_SERVING): Word {
  * The answer to `srvr`. Baton adds a line for a full, hung or slow disk, for a tree that is not the
  * leader's, for overdue Kerberos tickets, and if a server that does not serve leads, has no data, or
  * receives the leader's snapshot. Baton's commands read them here, because `srvr` is the only word
- * that is allowed by default.
+ * that is allowed by default. A leader without clients adds its list, which no session can read.
  */
 function srvr(status: ServerStatus): string {
   const disk = (status.isDiskFull ? 'Disk: full\n' : '') + (status.isDiskHung ? 'Disk: hung\n' : '')
@@ -118,14 +117,15 @@ function srvr(status: ServerStatus): string {
   const faults = disk + wait + tree + (status.areTicketsOverdue ? 'Tickets: overdue\n' : '')
   if (status.isServing) return head(status) + summary(status) + hostTimeout(status) + faults
   // Scripts take a line with `Mode` to mean that the server accepts clients.
-  if (status.serverState === 'leader') return `${NOT_SERVING}Role: leader\n${faults}`
+  if (status.serverState === 'leader')
+    return `${NOT_SERVING}Role: leader\n${faults}serverId=${status.quorum?.myId}\n${membership(status)}\n`
   const snapshot = status.isReceivingSnapshot ? 'Snapshot: receiving\n' : ''
   return NOT_SERVING + (status.isBlank ? 'Data: none\n' : '') + snapshot + faults
 }
 
 /** The handler of each four-letter word that needs the server's state. */
 const words: Readonly<Record<Exclude<FourLetterWord, 'ruok'>, Word>> = {
-  conf: serving(({ status }) => conf(status)),
+  conf: serving(({ status }) => keyValueLines(status.configuration) + membership(status)),
   cons: serving(({ cnxns }) => `${cnxns.map(cnxn => `${cnxnText(cnxn)}\n`).join('')}\n`),
   crst: serving(({ cnxns }) => {
     for (const cnxn of cnxns) cnxn.statistics = new CnxnStatistics()

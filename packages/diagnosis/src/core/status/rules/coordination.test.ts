@@ -93,8 +93,9 @@ testSituations({
     },
     outcome: 'ready',
     says: SERVES,
-    finding: 'warning list-outdated lists of the controllers',
-    advice: /^write the wanted list into ha\.zookeeper\.quorum in core-site/,
+    finding: "warning list-outdated clients' lists of servers",
+    advice:
+      /observer, only start it: systemctl .* list zk2\S+, zk3\S+, write it into ha\.zookeeper\.quorum in core-site.* restart nothing/,
   },
   'one coordination server is down': {
     differs: { coordinationServers: [...serving.slice(1), server(1, silent)] },

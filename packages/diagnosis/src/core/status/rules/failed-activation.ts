@@ -1,8 +1,7 @@
 /** Advice for a controller that has won the lock, but cannot make its NameNode active. */
 import { batonCmdOnOne } from '@baton/hadoop/cluster-commands'
 import { durationText } from '@baton/runtime'
-import { FAILURE_ADVICE, needsHost } from '@baton/zkfc'
-import type { FailureKind, FailureReport } from '@baton/zkfc'
+import { FAILURE_ADVICE, needsHost, type FailureKind, type FailureReport } from '@baton/zkfc'
 import { electionOf, joinIds, listActive, reportOf, valueOf } from '../../facts/answers.ts'
 import {
   adviseStatusOn,

@@ -41,6 +41,7 @@ import { groupLists, listCopies } from '../../spare/lists.ts'
 
 const NEVER_DELETE_EDITS =
   'delete files of the journal by hand: a NameNode may still need those edits'
+const IF_FILES_HOLD = 'if the files of this host have the wanted list, '
 const ROLL = hdfsCmd('dfsadmin', '-rollEdits')
 
 /** `baton check` has a rule of its own for JournalNodes that do not answer. */
@@ -89,12 +90,20 @@ export const LOST_JOURNAL_RULES = defineRules([
     ...EDITS_AT_RISK,
     find: facts => {
       const [active] = listActive(facts)
-      const journalNodes = listConfigured(facts)
+      const files =
+        facts.differingFiles?.find(({ part }) => part === 'journalnode')?.addresses ?? []
+      const journalNodes = allJournalNodes(facts).filter(({ address }) => files.includes(address))
+      const told = listOfNameNodes(facts)
+      const hasMoved =
+        groupLists(told).size === 1 && told[0]?.addresses.some(one => !files.includes(one))
+      // If all NameNodes have moved to other JournalNodes, only the files are outdated.
+      if (hasMoved && told.length > 1) return []
       if (!active || isJournalLost(facts) || !needsOnlyNewWriter({ ...facts, journalNodes }))
         return []
       const why = `${active.id} runs with a list of its own, and most JournalNodes lack its edits. A failover or a restart can lose them${nameFaults({ ...facts, journalNodes })}`
       const remedy = `keep ${active.id} running, and follow "A NameNode writes to too few JournalNodes" in deploy/manual/runbook.md`
-      return [{ ...about('journalnode'), why, remedy }]
+      const [lead, doubt] = hasMoved ? [IF_FILES_HOLD, { severity: 'unclear' } as const] : ['']
+      return [{ ...about('journalnode'), ...doubt, why: lead + why, remedy: lead + remedy }]
     },
   },
   {
@@ -123,7 +132,10 @@ export const JOURNAL_NODE_RULES = defineRules([
       const { journalNodes = [], furtherJournalNodes = [] } = facts
       if (isJournalLost(facts) || isNewWriterRefused(facts)) return []
       // A JournalNode that is being added must get its data before a NameNode uses it.
-      const added = furtherJournalNodes.filter(({ answer }) => answer.kind === 'answered')
+      const used = listOfNameNodes(facts).flatMap(({ addresses }) => addresses)
+      const added = furtherJournalNodes.filter(
+        one => one.answer.kind === 'answered' || used.includes(one.address),
+      )
       return [...journalNodes, ...added].filter(isMissing).map(member => {
         const { address, answer } = member
         const isBlank = answer.kind === 'answered'
@@ -316,14 +328,8 @@ function needsOnlyNewWriter(facts: NameserviceFacts): boolean {
   return isJournalLost(facts) && !isNewWriterRefused(facts) && allAnswer
 }
 
-/** Returns the JournalNodes of this host's files, if the active NameNode has another list. */
-function listConfigured(facts: NameserviceFacts): readonly JournalNodeFacts[] {
-  const files = facts.differingFiles?.find(({ part }) => part === 'journalnode')
-  const told = listCopies(facts, 'journalnode').filter(({ party }) => party === 'namenode')
-  const hasMoved = told[0]?.addresses.some(address => !files?.addresses.includes(address))
-  // If all NameNodes have moved to other JournalNodes, only the files are outdated.
-  if (hasMoved && told.length > 1 && groupLists(told).size === 1) return []
-  return allJournalNodes(facts).filter(({ address }) => files?.addresses.includes(address))
+function listOfNameNodes(facts: NameserviceFacts): ReturnType<typeof listCopies> {
+  return listCopies(facts, 'journalnode').filter(({ party }) => party === 'namenode')
 }
 
 function nameFaults({ journalNodes = [] }: NameserviceFacts): string {

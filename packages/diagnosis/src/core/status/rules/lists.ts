@@ -11,7 +11,9 @@ import type { MemberList } from '../../facts/member-list.ts'
 import { runsInPods } from '../../facts/pod-names.ts'
 import { describeList, findLeadersList, findWritersList } from '../../spare/lists.ts'
 import { groupLists, listCopies } from '../../spare/lists.ts'
-import { nameParties } from '../../spare-text/words.ts'
+import { nameParties, nameParty } from '../../spare-text/words.ts'
+import { isLeader } from '../../standing/server.ts'
+import { commandTo } from '../advice/commands.ts'
 import { listCandidates } from '../takeover/candidates.ts'
 import { findHindered } from '../takeover/takeover-quorums.ts'
 import { defineRule, type Found } from './rule.ts'
@@ -34,8 +36,7 @@ const PLACES = [
     kind: 'controllerLists',
     key: 'ha.zookeeper.quorum',
     file: 'core-site.xml',
-    order:
-      'Restart one at a time. If the leader lacks a server because that is an observer, only start it',
+    order: 'Restart one at a time',
   },
 ] as const
 const [OF_JOURNAL, OF_SERVERS, OF_CLIENTS] = PLACES
@@ -106,7 +107,12 @@ function compareClients(facts: NameserviceFacts): readonly Found[] {
   )
   if (outdated.length === 0) return []
   const severity = outdated.some(namesOutsider) ? 'warning' : 'notice'
-  return [{ ...report(facts, OF_CLIENTS, current, outdated), severity }]
+  const found = { ...report(facts, OF_CLIENTS, current, outdated), severity } as const
+  // An observer needs no line in the leader's list, so a crashed one looks like a retired server.
+  const down = facts.furtherServers?.find(({ answer }) => answer.kind === 'silent')
+  if (down === undefined || severity === 'notice') return [found]
+  const remedy = `if that server is an observer, only start it: ${commandTo(facts, 'start', 'server')}. Otherwise, ${found.remedy}`
+  return [{ ...found, why: `${found.why}. ${down.address} does not answer`, remedy }]
 }
 
 function report(
@@ -115,17 +121,32 @@ function report(
   current: MemberList,
   outdated: readonly MemberList[],
 ): Found {
-  const decider = current.party === 'server' ? "the ensemble's leader" : current.name
+  const leads = facts.coordinationServers.some(one => isLeader(one) && one.address === current.name)
+  const decider = current.unknown
+    ? 'a server'
+    : `${nameParty(current)}${leads ? ', which leads' : ''}`
   const differences = [...groupLists(outdated).values()].map(
     lists => `. For ${nameParties(lists)}, it ${describeDifference(lists[0] ?? current, current)}`,
   )
-  const why = `${key} differs from the list of ${decider}${differences.join('')}`
-  const place = `${key} in ${file} on every host`
-  const known = nameParties(outdated.filter(({ party }) => party !== 'files'))
-  const names = known || 'the daemons that have started with another list'
-  // A change may be under way, and only the operator knows its direction.
-  const steps = `write the wanted list into ${place}. Then restart ${names}${known && ` if the wanted list is that of ${decider}, and otherwise the daemons that have another`}`
-  return { ...about(kind), why, remedy: `${steps}. ${runsInPods(facts) ? IN_CHART : order}` }
+  const why = `for ${decider}, the list is ${describeList(current)}${differences.join('')}`
+  const readers = (facts.lists ?? []).filter(
+    ({ part, party }) => part === current.part && (party === 'server') === (key === OF_SERVERS.key),
+  )
+  // A server that the list lacks cannot start with it.
+  const stays = (name: string) => !facts.furtherServers?.some(({ address }) => address === name)
+  const stale = nameParties(outdated.filter(({ party, name }) => party !== 'files' && stays(name)))
+  const untold = nameParties(readers.filter(({ unknown }) => unknown))
+  const steps = [
+    `if you want the list ${describeList(current)}, write it into ${key} in ${file} on every host, and restart ${stale || 'nothing'}`,
+    // A change may be under way, and only the operator knows its direction.
+    key === OF_CLIENTS.key
+      ? `If you want other servers, first change ${OF_SERVERS.key} in ${OF_SERVERS.file}`
+      : `If you want another list, write that one there, and restart ${nameParties(groupLists(readers).get(describeList(current)) ?? []) || 'each daemon that lacks it'}${stale && ', and any other daemon that lacks it'}`,
+    untold &&
+      `The list of ${untold} is unknown, so restart that too unless it started with the wanted one`,
+    runsInPods(facts) ? IN_CHART : order,
+  ]
+  return { ...about(kind), why, remedy: steps.filter(Boolean).join('. ') }
 }
 
 function describeDifference(copy: MemberList, current: MemberList): string {

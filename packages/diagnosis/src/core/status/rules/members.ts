@@ -34,7 +34,7 @@ function adviseOtherwise(
     (isRefused(member.answer) || mayServeOthers(member.answer)) &&
     mayBeLeaving(facts, part, member.address)
   )
-    return `first make the lists of the ${NOUNS[part]}s agree. Start only those that the wanted list has`
+    return `first make the lists of the ${NOUNS[part]}s agree. Start only those that the wanted list has: ${commandTo(facts, 'start', daemon, host)}`
   if (cause === 'diskFull') return `on ${host}: free some space on its disk`
   if (cause === 'rejectsTicket')
     return `on ${host}: run ${withSudo('root', batonCmd('check'))}, which tests its keytab. Also compare the clocks of both hosts`

@@ -139,7 +139,7 @@ test.each([
 })
 
 test.each([
-  ['journalNodes', /^let nn2.example.com connect to these JournalNodes/],
+  ['journalNodes', /^let nn2.example.com connect to the JournalNodes/],
   ['journalNodeName', /^make that name resolve on nn2.example.com/],
   ['disk', /^on nn2.example.com: read dmesg/],
   ['unknownNameNode', /lists that NameNode, then systemctl restart baton-zkfc$/],
@@ -155,6 +155,19 @@ test.each([
     expect(findings).toMatchObject([{ rule: 'not-ready', remedy: expect.stringMatching(remedy) }])
   },
 )
+
+test('while the lists of JournalNodes differ, a standby that reaches too few is not sent to the firewall first', () => {
+  const obstacles = [{ kind: 'journalNodes', text: 'why' }]
+  const takeover = { isPossible: false, obstacles, isConfirmed: true }
+  const nameNodes = [nn1, { ...nn2, controller: { ...nn2.controller, takeover } }]
+  const addresses = well.journalNodes.map(({ address }) => address)
+  const lists = [
+    { part: 'journalnode', party: 'namenode', name: 'nn1', addresses },
+    { part: 'journalnode', party: 'zkfc', name: 'nn2', addresses: addresses.with(0, 'old:8485') },
+  ]
+  const { findings } = buildStatus({ ...well, nameNodes, lists })
+  expect(findings.find(({ rule }) => rule === 'not-ready')?.remedy).toMatch(/^first make the lists/)
+})
 
 const withoutVerdict = (...ids: string[]) => {
   const places = ids.map(namenodeId => ({ namenodeId }))

@@ -1,8 +1,7 @@
 /** The rules for NameNodes that run, but cannot serve clients or would be slow to take over. */
 import { classifySafeMode } from '@baton/hadoop'
 import { batonCmd, batonCmdOnOne, hdfsCmd, hdfsCmdAt } from '@baton/hadoop/cluster-commands'
-import { LAG_TXNS_MAX } from '@baton/zkfc'
-import type { Obstacle, SafeModeRisk } from '@baton/zkfc'
+import { LAG_TXNS_MAX, type Obstacle, type SafeModeRisk } from '@baton/zkfc'
 import { cmd } from '@baton/runtime'
 import { about } from '../../subjects.ts'
 import {
@@ -48,6 +47,7 @@ import {
   type Found,
 } from './rule.ts'
 import { findFitHandover, listPauses } from '../takeover/candidates.ts'
+import { groupLists, listCopies } from '../../spare/lists.ts'
 import { isNewWriterRefused } from '../../spare/journal-majority.ts'
 
 const NEVER_AFTER_OLD_IMAGE =
@@ -186,7 +186,7 @@ export const ACTIVE_SERVICE_RULES = defineRules([
 ])
 
 type Explanation = Omit<Found, 'subjects'> | undefined
-type Explain = (facts: NameserviceFacts, node: NameNodeFacts, obstacle: Obstacle) => Explanation
+type Explain = (facts: NameserviceFacts, node: NameNodeFacts, text: string) => Explanation
 
 /** An obstacle has no explanation here if another rule reports its cause, as for a pause or a lag. */
 const EXPLANATIONS: Readonly<Partial<Record<Obstacle['kind'], Explain>>> = {
@@ -195,50 +195,50 @@ const EXPLANATIONS: Readonly<Partial<Record<Obstacle['kind'], Explain>>> = {
   noDataNodes: explainDataNodes,
   fewDataNodes: explainDataNodes,
   election: explainElection,
-  journalNodes: explainJournalNodes,
-  journalNodeName: (facts, { id, host }, { text }) => ({
+  journalNodes: explainJournal,
+  journalNodeName: (facts, { id, host }, text) => ({
     why: `it would exit in a failover, because ${text}. A NameNode needs all these names, even those of JournalNodes that are down`,
     remedy: `make that name resolve on ${host}${podOf(facts, host) ? NEEDS_SERVICE : ''}, and wait 15 s, because Java remembers a failed lookup. If the JournalNode was removed, restart ${id} and its controller with the new dfs.namenode.shared.edits.dir`,
     never: 'fail over or restart a NameNode while its files name that JournalNode: it would exit',
   }),
   edits: explainEdits,
   // The rule `other-namespace` replaces this finding if this command can read the namespaces too.
-  namespace: (_, { id, host }, { text }) => ({
+  namespace: (_, { id, host }, text) => ({
     why: `${text}, so it would exit in a failover`,
     remedy: `on ${host}: stop ${id}, and run ${batonCmd('status')} as its user, which then compares its files`,
     never: NEVER_FORMAT,
   }),
-  rights: (_, { address, host }, { text }) => ({
+  rights: (_, { address, host }, text) => ({
     why: `${text}. So it could not be made active`,
     remedy: `on ${host}: add the controller's user to security.ha.service.protocol.acl in hadoop-policy.xml, and run ${hdfsCmdAt(address, 'dfsadmin', '-refreshServiceAcl')}`,
   }),
-  disk: (_, { host }, { text }) => ({
+  disk: (_, { host }, text) => ({
     why: `${text}. If the NameNode uses that disk too, it cannot become active`,
     remedy: `on ${host}: read dmesg, and check whether that file system is frozen or its storage is gone`,
   }),
-  nameDirectories: (_, { id, host }, { text }) => ({
+  nameDirectories: (_, { id, host }, text) => ({
     why: `${text}, so it would exit in a failover`,
     remedy: `on ${host}: read dmesg, and repair that disk or the rights of the directory. If you have to unmount the disk, restart ${id} afterwards`,
     never: `fail over before that: ${id} would exit`,
   }),
-  localSegment: (_, { id, host }, { text }) => ({
+  localSegment: (_, { id, host }, text) => ({
     why: `${text}, so it would exit in a failover. A NameNode leaves such a file if it is killed while it begins a segment`,
     remedy: `on ${host}: add .corrupt to the name of that file. ${id} needs no restart, and reads its edits from the shared edit log`,
     never: `fail over before that: ${id} would exit`,
   }),
-  journalWebPorts: (facts, { id, host }, { text }) => ({
+  journalWebPorts: (facts, { id, host }, text) => ({
     why: `${text}. A NameNode downloads edits there, and exits in a failover if it cannot`,
     remedy: `let ${host} connect to these ports: check ${firewallOf(facts, host)}, and the address that the JournalNodes' web ports listen on`,
     never: `fail over before that: ${id} may exit`,
   }),
-  upgrade: (facts, { id, host }, { text }) => ({
+  upgrade: (facts, { id, host }, text) => ({
     why: `${text}, so the upgraded DataNodes cannot register with it`,
     remedy: `on ${host}: stop ${id}, run ${commandToBootstrap(facts, host)} as its user, and start it again. Then restart the DataNodes that it does not list`,
     never: `fail over before that, or start ${id} with -upgrade`,
   }),
   electionAcl: explainAcl,
   breadcrumbAcl: explainAcl,
-  unknownNameNode: (facts, { host }, { text }) =>
+  unknownNameNode: (facts, { host }, text) =>
     listActive(facts).length === 0
       ? undefined
       : {
@@ -254,29 +254,20 @@ function explainObstacles(facts: NameserviceFacts, node: NameNodeFacts): readonl
   const { obstacles } = takeoverBy(node, facts) ?? {
     obstacles: [{ kind: 'safeMode', text: `it is ${state}` } as const],
   }
-  return obstacles.flatMap(obstacle => {
-    const { kind, text } = obstacle
-    const found = EXPLANATIONS[kind]?.(facts, node, obstacle)
+  return obstacles.flatMap(({ kind, text }) => {
+    const found = EXPLANATIONS[kind]?.(facts, node, text)
     return found ? { ...about('namenode', node.id), gist: text, quoted: [text], ...found } : []
   })
 }
 
-function explainAcl(
-  _: NameserviceFacts,
-  { id, host }: NameNodeFacts,
-  { text }: Obstacle,
-): Explanation {
+function explainAcl(_: NameserviceFacts, { id, host }: NameNodeFacts, text: string): Explanation {
   return {
     why: `${text}, so it could not take over`,
     remedy: `give the controller of ${id} all rights to that znode with setAcl in ${cmd`baton zkcli`}. If the ACL is right, correct ha.zookeeper.auth or the controller's login on ${host}, and restart that controller`,
   }
 }
 
-function explainJournalNodes(
-  facts: NameserviceFacts,
-  node: NameNodeFacts,
-  { text }: Obstacle,
-): Explanation {
+function explainJournal(facts: NameserviceFacts, node: NameNodeFacts, text: string): Explanation {
   const { id, host } = node
   const fault = findLeaseFault(node)
   if (fault?.kind === 'journalRefusal') {
@@ -290,19 +281,16 @@ function explainJournalNodes(
     }
   }
   if (isNewWriterRefused(facts)) return undefined
+  const isInChange = groupLists(listCopies(facts, 'journalnode')).size > 1
   return {
     why: `it would exit in a failover, because ${text}`,
-    remedy: `let ${host} connect to these JournalNodes: check ${firewallOf(facts, host)}, dfs.namenode.shared.edits.dir there, and that they admit the user of its controller`,
+    remedy: `${isInChange ? 'first make the lists of the JournalNodes agree. Only if this finding stays, ' : ''}let ${host} connect to the JournalNodes: check ${firewallOf(facts, host)}, dfs.namenode.shared.edits.dir there, and that they admit the user of its controller`,
     never: `fail over before that: ${id} would exit`,
     gist: `the host of ${id} reaches no majority of the JournalNodes`,
   }
 }
 
-function explainEdits(
-  facts: NameserviceFacts,
-  node: NameNodeFacts,
-  { text }: Obstacle,
-): Explanation {
+function explainEdits(facts: NameserviceFacts, node: NameNodeFacts, text: string): Explanation {
   const { id, host } = node
   const { obstacles = [] } = takeoverBy(node, facts) ?? {}
   if (obstacles.some(({ kind }) => kind === 'journalNodes')) return undefined
@@ -313,21 +301,13 @@ function explainEdits(
   }
 }
 
-function explainDataNodes(
-  facts: NameserviceFacts,
-  node: NameNodeFacts,
-  { text }: Obstacle,
-): Explanation {
+function explainDataNodes(facts: NameserviceFacts, node: NameNodeFacts, text: string): Explanation {
   if (takeoverBy(node, facts)?.obstacles.some(({ kind }) => kind === 'upgrade')) return undefined
   const why = `${text}, so it could not serve blocks after a failover`
   return { why, remedy: `if it has just started, wait. Otherwise ${adviseConnection(facts, node)}` }
 }
 
-function explainSafeMode(
-  facts: NameserviceFacts,
-  node: NameNodeFacts,
-  { text }: Obstacle,
-): Explanation {
+function explainSafeMode(facts: NameserviceFacts, node: NameNodeFacts, text: string): Explanation {
   const message = valueOf(node.safeMode) ?? ''
   const reason = valueOf(node.status)?.notReadyReason ?? (message || text)
   const wait = {
@@ -341,11 +321,7 @@ function explainSafeMode(
   }
 }
 
-function explainElection(
-  facts: NameserviceFacts,
-  node: NameNodeFacts,
-  { text }: Obstacle,
-): Explanation {
+function explainElection(facts: NameserviceFacts, node: NameNodeFacts, text: string): Explanation {
   const active = listActive(facts)
   const report = reportOf(node.controller)
   const holder = electionOf(facts)?.lock?.namenodeId ?? active[0]?.id

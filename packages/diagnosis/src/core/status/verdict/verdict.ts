@@ -116,22 +116,15 @@ export function decideVerdict(
   const [candidate] = listCandidates(facts)
   const isBlocked = mostSevere?.severity === 'critical' || mostSevere?.severity === 'error'
   const hidden = listPossibleStandbys(facts).find(({ status }) => isDenied(facts, status))
+  const ifUnknown = stall ? 'notReady' : 'cannotTell'
   if (!isBlocked && candidate === undefined && hidden && mostSevere) {
-    return judged(
-      stall ? 'notReady' : 'cannotTell',
-      serving,
-      unknownSurvival(hidden.id, mostSevere),
-    )
+    return judged(ifUnknown, serving, unknownSurvival(hidden.id, mostSevere))
   }
   if (isBlocked || candidate === undefined) {
     return judged('notReady', serving, explainNoFailover(facts, blocking))
   }
   if (mostSevere?.severity === 'unclear') {
-    return judged(
-      stall ? 'notReady' : 'cannotTell',
-      serving,
-      unknownSurvival(candidate.id, mostSevere),
-    )
+    return judged(ifUnknown, serving, unknownSurvival(candidate.id, mostSevere))
   }
   const takeover = takeoverBy(candidate, facts)
   const unfenced = takeover?.obstacles.find(({ kind }) => kind === 'fencing')
