@@ -10,12 +10,13 @@ import { SIDS_IN_SESSIONS } from '../../core/status/evidence/server-lists.ts'
 import { silent } from '../answer-of.ts'
 
 type ServerAnswer = CoordinationServerFacts['answer']
-type Srvr = ReturnType<typeof readSrvr>
+type WordAnswer = Awaited<ReturnType<typeof askWord>>
 
 export const SRVR_FORBIDDEN: ServerAnswer = {
   kind: 'withheld',
   why: 'srvr is not in its 4lw.commands.whitelist',
 }
+const NO_SRVR: ServerAnswer = { kind: 'withheld', why: 'it does not answer srvr' }
 
 const NO_ROUTE = /^E(?:HOST|NET|AI_)/
 const UNREACHED: Readonly<Record<string, Silent>> = {
@@ -32,17 +33,9 @@ export async function askCoordinationServer(
   address: Address,
 ): Promise<CoordinationServerFacts> {
   const word = await askWord(runtime, address, 'srvr')
-  const text = word.kind === 'text' ? word.text : ''
-  const srvr = readSrvr(text)
-  // Baton's leader without clients tells its list here, because it accepts no session.
-  const [sid, config] = [Number(/^serverId=(\d+)$/m.exec(text)?.[1]), listIn(text)]
-  const { mode, zxid, nodeCount, isNotServing, isForbidden, hostTimeoutMs, ...state } = srvr
-  return {
-    address: formatAddress(address),
-    answer: toServerAnswer(word, srvr),
-    ...state,
-    ...(config && { own: { kind: 'answered', value: { sid: sid % SIDS_IN_SESSIONS, config } } }),
-  }
+  const told =
+    word.kind === 'text' ? factsIn(word.text) : { ...factsIn(''), answer: toSilence(word) }
+  return { address: formatAddress(address), ...told }
 }
 
 /** Returns the list with which a server runs, if it answers the four-letter word `conf`. */
@@ -59,7 +52,7 @@ function listIn(text: string): string | undefined {
   return /^membership: *\n(.*^version=\w+)/ms.exec(text)?.[1]
 }
 
-function toServerAnswer(answer: Awaited<ReturnType<typeof askWord>>, srvr: Srvr): ServerAnswer {
+function toSilence(answer: Exclude<WordAnswer, { kind: 'text' }>): Silent {
   switch (answer.kind) {
     case 'unreached':
       if (answer.fault !== undefined) return silent(`the TLS connection failed: ${answer.fault}`)
@@ -74,19 +67,22 @@ function toServerAnswer(answer: Awaited<ReturnType<typeof askWord>>, srvr: Srvr)
       return silent('no answer', 'late')
     case 'closed':
       return CLOSED
-    case 'text':
-      return answerIn(srvr)
     default:
       return unreachable(answer)
   }
 }
 
-function answerIn(srvr: Srvr): ServerAnswer {
-  const { mode, zxid, isNotServing, isForbidden, software, hostTimeoutMs } = srvr
+function factsIn(text: string): Omit<CoordinationServerFacts, 'address'> {
+  const srvr = readSrvr(text)
+  const { mode, zxid, nodeCount: _n, isNotServing, isForbidden, hostTimeoutMs, ...state } = srvr
   if (mode !== undefined && zxid !== undefined) {
-    const isBaton = software.implementation === 'baton'
-    return { kind: 'answered', value: { mode, zxid, isBaton, hostTimeoutMs } }
+    const isBaton = state.software.implementation === 'baton'
+    return { ...state, answer: { kind: 'answered', value: { mode, zxid, isBaton, hostTimeoutMs } } }
   }
-  if (isNotServing) return { kind: 'answered', value: null }
-  return isForbidden ? SRVR_FORBIDDEN : { kind: 'withheld', why: 'it does not answer srvr' }
+  if (!isNotServing) return { ...state, answer: isForbidden ? SRVR_FORBIDDEN : NO_SRVR }
+  // Baton's leader without clients tells its list here, because it accepts no session.
+  const sid = Number(/^serverId=(\d+)$/m.exec(text)?.[1]) % SIDS_IN_SESSIONS
+  const config = listIn(text)
+  const own = config && ({ kind: 'answered', value: { sid, config } } as const)
+  return { ...state, answer: { kind: 'answered', value: null }, ...(own && { own }) }
 }
