@@ -4,6 +4,7 @@ import type { QuorumVerifier } from '@baton/server'
 import { readQuorumRule } from '@baton/server/membership'
 import { findLeadersList } from './spare/lists.ts'
 import { findServerFault, type ServerFault } from './standing/server.ts'
+import { configOf } from './status/evidence/leader-list.ts'
 import { valueOf, whyNot, zxidOf } from './facts/answers.ts'
 import type { ListedServer, Membership, NameserviceFacts } from './facts/facts.ts'
 
@@ -106,6 +107,8 @@ export function describeQuorum(list: QuorumVerifier, present: ReadonlySet<number
   return `${are}. The ensemble survives the failure of any ${count} of them.`
 }
 
+const UNTOLD = " This is a follower's list. The leader tells none, and may still run with another."
+
 /**
  * Judges an ensemble that has just granted a session, which only a majority can do. Servers that
  * cannot be asked may be part of that majority, but are not relied on for the next failure.
@@ -115,7 +118,8 @@ export function judgeEnsemble({ list, members }: Membership): QuorumState & { su
   const known = assessQuorum(list, present)
   const unknown = members.filter(({ votes, isUnknown }) => votes && isUnknown).map(({ sid }) => sid)
   if (unknown.length === 0 || !list.containsQuorum(new Set([...present, ...unknown]))) {
-    return { ...known, summary: describeQuorum(list, present) }
+    const isUntold = members.some(one => one.leadsWithoutClients && !configOf(one))
+    return { ...known, summary: describeQuorum(list, present) + (isUntold ? UNTOLD : '') }
   }
   const outlook = known.toleratesAnother ? 'It survives' : 'It is unknown whether it survives'
   const summary = `The ensemble has a majority. ${outlook} another failure. Server ${unknown.join(' and ')} could not be asked, for the reason above.`

@@ -10,6 +10,7 @@ import { SIDS_IN_SESSIONS } from '../../core/status/evidence/server-lists.ts'
 import { silent } from '../answer-of.ts'
 
 type ServerAnswer = CoordinationServerFacts['answer']
+type Srvr = ReturnType<typeof readSrvr>
 type WordAnswer = Awaited<ReturnType<typeof askWord>>
 
 export const SRVR_FORBIDDEN: ServerAnswer = {
@@ -33,9 +34,9 @@ export async function askCoordinationServer(
   address: Address,
 ): Promise<CoordinationServerFacts> {
   const word = await askWord(runtime, address, 'srvr')
-  const told =
-    word.kind === 'text' ? factsIn(word.text) : { ...factsIn(''), answer: toSilence(word) }
-  return { address: formatAddress(address), ...told }
+  const text = word.kind === 'text' ? word.text : ''
+  const facts = { address: formatAddress(address), ...factsIn(readSrvr(text), text) }
+  return word.kind === 'text' ? facts : { ...facts, answer: toSilence(word) }
 }
 
 /** Returns the list with which a server runs, if it answers the four-letter word `conf`. */
@@ -72,9 +73,10 @@ function toSilence(answer: Exclude<WordAnswer, { kind: 'text' }>): Silent {
   }
 }
 
-function factsIn(text: string): Omit<CoordinationServerFacts, 'address'> {
-  const srvr = readSrvr(text)
-  const { mode, zxid, nodeCount: _n, isNotServing, isForbidden, hostTimeoutMs, ...state } = srvr
+function factsIn(
+  { mode, zxid, nodeCount: _, isNotServing, isForbidden, hostTimeoutMs, ...state }: Srvr,
+  text: string,
+): Omit<CoordinationServerFacts, 'address'> {
   if (mode !== undefined && zxid !== undefined) {
     const isBaton = state.software.implementation === 'baton'
     return { ...state, answer: { kind: 'answered', value: { mode, zxid, isBaton, hostTimeoutMs } } }

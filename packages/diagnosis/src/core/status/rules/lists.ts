@@ -144,7 +144,7 @@ function report(
       : `If you want another list, write that one there, and restart ${nameParties(groupLists(readers).get(describeList(current)) ?? []) || 'each daemon that lacks it'}${stale && ', and any other daemon that lacks it'}`,
     untold &&
       `The list of ${untold} is unknown, so restart that too unless it started with the wanted one`,
-    runsInPods(facts) ? IN_CHART : order,
+    runsInPods(facts) ? IN_CHART : (stale || key !== OF_CLIENTS.key) && order,
   ]
   return { ...about(kind), why, remedy: steps.filter(Boolean).join('. ') }
 }
