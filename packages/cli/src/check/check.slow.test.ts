@@ -372,9 +372,9 @@ test.each([
   expect(findings.map(({ why }) => why)).toEqual(texts.map(text => expect.stringContaining(text)))
 })
 
-test('a fencing check in a file that everybody can read gets only a notice', async () => {
+test('a fencing check with arguments in a file that everybody can read gets only a notice', async () => {
   const key = 'baton.fencing.shell.checks'
-  const property = `<property><name>${key}</name><value>shell(off) => status</value></property>`
+  const property = `<property><name>${key}</name><value>shell(off) => status hunter2</value></property>`
   for (const file of ['nn1/hdfs-site.xml', 'nn2/hdfs-site.xml']) {
     edit(file, 'sshfence(hdfs)', 'shell(off)')
     edit(file, '</configuration>', `${property}$&`)
