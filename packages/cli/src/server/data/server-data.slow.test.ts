@@ -117,7 +117,7 @@ describe.sequential('backup and restore of an ensemble', () => {
     expect(await backUp(3)).toMatchObject(failsWith('may hang'))
     const backUpDirectory = (sid: number) =>
       run(['server', 'backup', dataDir(sid), `${directory}/copy${sid}`])
-    // That server does not hold the lock of the directory.
+    // The stand-in for a hung server holds no lock, so a backup of the directory does not ask it.
     expect(await backUpDirectory(3)).toMatchObject(withAge)
     expect(await backUpDirectory(1)).toMatchObject(failsWith('no leader'))
     const copy = `${dataDir(1)}/version-2.old`
